@@ -1,5 +1,5 @@
 # docker build -t grapevine .                             builds the sources with the Maven wrapper
-# docker build -t grapevine --build-arg JAR=from-target . copies target/grapevine.jar, which ./mvnw package makes
+# docker build -t grapevine --build-arg JAR=from-target . copies target/grapevine.jar, built by ./mvnw package
 # Other base images: --build-arg JDK_IMAGE=… --build-arg JRE_IMAGE=… They need glibc, and Bash for the health check.
 # Both are Java 25.0.4. To renew a digest: docker buildx imagetools inspect eclipse-temurin:25-jre
 ARG JDK_IMAGE=eclipse-temurin:25-jdk@sha256:dcf835e52330939b6c9f90ecab8aafcbcaa8fbf48423db44de884cf978c10144
@@ -36,13 +36,14 @@ COPY src/docker/grapevine /usr/local/bin/
 COPY --from=layers /layers/dependencies ./
 COPY --from=layers /layers/snapshot-dependencies ./
 COPY --from=layers /layers/application ./
-# A training run writes the AOT cache, which shortens the start. It runs in a temporary folder, so that its keys stay out of the image.
-# It caches no machine code, because the image will run on other processors than the one that has built it.
+# A training run writes the AOT cache, which speeds up startup. It runs in a temporary directory, so that its keys are not baked
+# into the image.
+# Machine code is not cached, because the image may run on a different CPU than the build machine's.
 RUN mkdir /tmp/training && cd /tmp/training \
  && java -XX:+UseSerialGC -XX:AOTCacheOutput=/grapevine/grapevine.aot -XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching \
       -Dspring.context.exit=onRefresh -jar /grapevine/grapevine.jar --spring.profiles.active=local \
  && rm -rf /tmp/*
-# data/ has the jobs of the peer and its key, which is its identity. Keep this volume.
+# data/ contains the peer's jobs and its identity key. Keep this volume.
 VOLUME /grapevine/data
 USER 10001:10001
 # By default the service listens on loopback, which is reachable inside the container only.
@@ -51,9 +52,12 @@ ENV SERVER_ADDRESS=0.0.0.0
 EXPOSE 8080 4001
 # Liveness, not readiness: an orchestrator must not replace a healthy peer that is starting or stopping.
 HEALTHCHECK --interval=15s --timeout=10s --start-period=60s --retries=3 CMD ["/grapevine/probe", "/actuator/health/liveness"]
-# No shell, so Java is process 1 and gets the signals. Put further options into JAVA_TOOL_OPTIONS. The JVM exits when it is out of memory.
-# Beside its heap it needs up to 330 MB, which 55 % leaves from a limit of 768 MB on. Without trimming, glibc keeps what Java has freed.
-# New objects would get a third of the heap, which full queues need. The options of the compilers shorten the warm-up.
+# No shell wrapper, so Java is PID 1 and receives signals. Add JVM options with JAVA_TOOL_OPTIONS. The JVM exits when it runs out
+# of memory.
+# It needs up to 330 MB outside the heap, so a 55 % heap requires a memory limit of at least 768 MB.
+# TrimNativeHeapInterval makes glibc return freed memory to the OS.
+# MaxNewSize keeps the young generation from taking a third of the heap, which is needed when queues are full.
+# The JIT options shorten the warm-up.
 ENTRYPOINT ["java", "-XX:MaxRAMPercentage=55", "-XX:MaxNewSize=96m", "-XX:TrimNativeHeapInterval=5000", "-XX:+ExitOnOutOfMemoryError", \
             "-XX:Tier3DelayOn=1", "-XX:Tier3DelayOff=0", "-XX:FreqInlineSize=100", "-XX:InlineSmallCode=1000", "-XX:MaxInlineLevel=6", \
             "-XX:+UseSerialGC", "-XX:AOTCache=/grapevine/grapevine.aot", "-jar", "/grapevine/grapevine.jar"]

@@ -8,7 +8,7 @@ name: grapevine
 x-peer: &peer
   image: ${GRAPEVINE_IMAGE:-grapevine:latest}
   restart: unless-stopped
-  # Longer than grapevine.jobs.drain-limit, the time for running jobs to end.
+  # Longer than grapevine.jobs.drain-limit, which is how long running jobs get to finish.
   stop_grace_period: 30s
   read_only: true
   tmpfs: [/tmp]
@@ -20,7 +20,7 @@ x-peer: &peer
     driver: json-file
     options: {max-size: 10m, max-file: "5"}
   healthcheck:
-    # Ready: the peer is connected with another one, or has tried it for 15 s.
+    # A peer is ready once it is connected to another peer, or has been trying for 15 s.
     test: [CMD, /grapevine/probe, /actuator/health/readiness]
     interval: 5s
     timeout: 10s
@@ -31,15 +31,16 @@ x-peer: &peer
       aliases: [peers]
 
 x-environment: &environment
-  # All addresses of the container. "ports" decides who reaches them.
+  # Listen on all of the container's interfaces. "ports" controls external access.
   SERVER_ADDRESS: 0.0.0.0
-  # No key, because only this machine reaches the port. Remove this line before you open the port to others. The key is then in data/access.key.
+  # No API key is required, because only this machine can reach the port. Remove this setting before you expose the port. The key
+  # is then in data/access.key.
   GRAPEVINE_ACCESS_OPEN: "true"
-  # The names by which other containers call a peer. Its own host name is always allowed.
+  # The host names that other containers use to reach a peer. Its own host name is always allowed.
   GRAPEVINE_REST_ALLOWEDHOSTS: requester,worker,peers
   GRAPEVINE_NETWORK_BOOTSTRAP: /dns4/peers/tcp/4001
   GRAPEVINE_NETWORK_MDNS: "false"
-  # The first container makes the secret of the private network, and all others read it.
+  # The first container generates the private network's secret, and the others read it.
   GRAPEVINE_NETWORK_SECRETFILE: /grapevine/network/secret
 
 services:
@@ -59,7 +60,7 @@ services:
     environment:
       <<: *environment
       GRAPEVINE_ROLES: requester
-    # This machine only. Without 127.0.0.1 every machine that reaches this one could submit jobs.
+    # Bind to loopback only. Otherwise anyone who can reach this machine could submit jobs.
     ports: ["127.0.0.1:${GRAPEVINE_HTTP_PORT:-8080}:8080"]
     volumes: [requester:/grapevine/data, network:/grapevine/network]
   worker:
@@ -71,7 +72,7 @@ services:
       # These workers also offer web-scrape and inference. The latter needs a model server in GRAPEVINE_INFERENCE_SERVERS.
       GRAPEVINE_SCRAPER_ENABLED: "true"
       GRAPEVINE_LLM_ENABLED: "true"
-    # No named volume for the data: all workers would share it, and with it one identity.
+    # No named volume for data/, because all workers would share it and therefore have the same identity.
     volumes: [network:/grapevine/network]
 
 # `docker compose down` keeps the secret and the jobs of the requester. `docker compose down --volumes` deletes them.

@@ -1,5 +1,5 @@
-# The contract of Grapevine's HTTP API, written by hand. A peer serves this file, and refuses query parameters that it
-# does not name. ContractAgreementTest holds the controllers and their records against this file.
+# The contract of Grapevine's HTTP API, written by hand. A peer serves this file, and rejects query parameters that it
+# does not define. ContractAgreementTest checks that the controllers and their records match this file.
 openapi: "3.1.0"
 info:
   title: Grapevine
@@ -10,10 +10,10 @@ info:
     |---|---|---|
     | A JSON value | `/api/v1/jobs` | One job |
     | A file or a form | `/api/v1/queues/{type}/jobs` | One job |
-    | Up to 1 000 unrelated jobs | `/api/v1/jobs/bulk` | A job for each, stored all or none |
+    | Up to 1 000 unrelated jobs | `/api/v1/jobs/bulk` | Separate jobs, stored atomically |
     | Up to 100 000 inputs of one type | `/api/v1/batches` | One batch, with a stream of results |
 
-    Times are RFC 3339, and durations are ISO 8601 (in requests also 30s, 5m, 2h). Every error is an RFC 9457 problem, of a type that is listed at /problems. A client must accept new members in answers, and new values wherever they are listed as x-extensible-enum.
+    Times are RFC 3339, and durations are ISO 8601 (requests also accept 30s, 5m or 2h). Every error is an RFC 9457 problem, and /problems lists the problem types. Clients must tolerate new fields in responses, and new values in any x-extensible-enum.
   version: "1"
 servers:
   - url: /
@@ -21,7 +21,7 @@ tags:
   - name: jobs
     description: Submit, follow and retry jobs.
   - name: queues
-    description: The jobs of each work type, with pauses and rate limits.
+    description: The job queue of each work type, which can be paused or rate-limited.
   - name: schedules
     description: Submit a job at each tick of a cron expression.
   - name: batches
@@ -31,13 +31,13 @@ tags:
   - name: access
     description: Keys and rights.
   - name: network
-    description: This peer, the peers that it knows, and the work that they do.
+    description: This peer, the peers that it knows, and the work types that they offer.
   - name: members
     description: Invite machines to a private network, and remove them.
   - name: ledger
     description: The signed outcomes that all peers have broadcast.
   - name: problems
-    description: The types of problems.
+    description: The problem types that error responses use.
 
 # Swagger UI shows the operations of a tag in this order, so the most common ones come first.
 paths:
@@ -47,8 +47,8 @@ paths:
       tags: [jobs]
       summary: Submit a job
       description: >-
-        The answer comes when the job is stored; its Location has the progress. With Prefer: wait=N the answer waits up
-        to N seconds for the outcome.
+        Responds once the job is stored. Poll the URL in the Location header for its progress. With Prefer: wait=N, the
+        peer waits up to N seconds for the outcome before it responds.
       security: [{key: [submit]}]
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
@@ -65,16 +65,16 @@ paths:
                 summary: Get it back after two seconds
                 value: {type: echo, payload: {greeting: hello, delay: PT2S}, timeout: PT30S, maxAttempts: 2}
               echo-fail-over:
-                summary: The first worker fails, and another one delivers
+                summary: The first worker fails, and another one succeeds
                 value: {type: echo, payload: {greeting: hello, failFirst: 1}}
               echo-later:
-                summary: Start in two seconds, and pause for longer after each failure
+                summary: Start in two seconds, and back off after each failure
                 value: {type: echo, payload: {greeting: hello}, delay: 2s, maxAttempts: 10, backoff: {initial: 30s, max: 6h}}
               echo-in-turn:
                 summary: Run one job of this customer at a time
                 value: {type: echo, payload: {greeting: hello, delay: PT2S}, concurrencyKey: customer-17}
               echo-choosy:
-                summary: Say which worker may have it, and how urgent it is
+                summary: Prefer certain workers, and set a priority
                 value:
                   type: echo
                   payload: {greeting: hello}
@@ -83,27 +83,27 @@ paths:
                   priority: HIGH
                   attemptTimeout: PT10S
               web-scrape:
-                summary: Read a web page (this one, which only the trial peers allow)
+                summary: Scrape a web page (this page, which only the trial peers may fetch)
                 value: {type: web-scrape, payload: {url: "http://localhost:8080/swagger-ui/index.html"}, timeout: PT20S}
         required: true
       responses:
         "200":
-          description: "It ended within the time of Prefer: wait."
+          description: "The job finished within the time given in Prefer: wait."
           headers:
             Preference-Applied:
-              description: The longest wait.
+              description: The maximum wait that the peer applied.
               schema: {type: string}
             Location:
-              description: Its address.
+              description: The job's URL.
               schema: {type: string}
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Job"}
         "202":
-          description: It is accepted and stored.
+          description: The job was accepted and stored.
           headers:
             Location:
-              description: Its address.
+              description: The job's URL.
               schema: {type: string}
           content:
             application/json:
@@ -119,16 +119,17 @@ paths:
         "429": {$ref: "#/components/responses/QuotaExceeded"}
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
-      # Not under the top-level key webhooks, for which the TypeScript generator writes code that does not compile.
+      # Not declared under the top-level webhooks key, for which the TypeScript generator emits code that does not compile.
       callbacks:
         jobEnded:
           "{$request.body#/callback}":
             post:
               summary: A job or batch has ended
               description: >-
-                The peer posts this to the callback URL of the submission, at least once, by the Standard Webhooks
-                specification. Verify it with the secret from /api/v1/session/callback-secret, and answer within 15
-                seconds. After a failure the peer tries again with growing pauses, 30 times in about three days.
+                The peer posts this to the submission's callback URL at least once, following the Standard Webhooks
+                specification. Verify it with the secret from /api/v1/session/callback-secret, and respond within 15
+                seconds. After a failure, the peer retries with increasing delays, for 30 attempts over about three
+                days.
               security: []
               parameters:
                 - name: webhook-id
@@ -155,20 +156,20 @@ paths:
                 2XX:
                   description: The callback is delivered.
                 "410":
-                  description: The peer gives this callback up.
+                  description: The peer stops retrying this callback.
                 default:
-                  description: The peer tries again. It follows no redirect.
+                  description: The peer retries. It does not follow redirects.
                   headers:
                     Retry-After:
-                      description: The shortest pause before the next attempt; at most a day is granted.
+                      description: The minimum delay before the next attempt, capped at one day.
                       schema: {type: string}
     get:
       operationId: listJobs
       tags: [jobs]
       summary: List the jobs in this peer's store
       description: >-
-        The newest first, and only those that the client may use. All filters must match. Requesters that share a
-        PostgreSQL database have the same list.
+        Lists the jobs that the client may access, newest first. All filters must match. Requesters that share a
+        PostgreSQL database return the same list.
       security: [{key: [read]}]
       parameters:
         - $ref: "#/components/parameters/LabelFilter"
@@ -177,7 +178,9 @@ paths:
         - $ref: "#/components/parameters/WorkerFilter"
         - name: parent
           in: query
-          description: "Only the children of this job or batch, with its last step. Default: jobs without a parent, unless a worker is named."
+          description: >-
+            Only the children of this job or batch, including its last step. Default: only jobs without a parent, unless
+            the worker filter is set.
           schema: {type: string, format: uuid}
         - $ref: "#/components/parameters/SubmittedAfter"
         - $ref: "#/components/parameters/SubmittedBefore"
@@ -190,9 +193,10 @@ paths:
         - name: search
           in: query
           description: >-
-            Words that a job must all have, in any case: in its id, type, status, labels, required values, worker,
-            failure or the errors of its attempts, or in the first 2 KiB of a payload that this client may read.
-            With it, limit counts the jobs that are searched, so a page may be empty and still have a nextCursor.
+            Only jobs that contain all of these words, ignoring case. The search covers the id, type, status, labels,
+            required attribute values, worker, failure, attempt errors, and the first 2 KiB of a payload that this
+            client may read. With search, limit is the number of jobs that are scanned, so a page may be empty and still
+            have a nextCursor.
           schema: {type: string}
         - $ref: "#/components/parameters/PageLimit"
         - $ref: "#/components/parameters/PageCursor"
@@ -216,9 +220,9 @@ paths:
       tags: [jobs]
       summary: Show the status of a job
       description: >-
-        A job is for its submitter, its readers and the administrators of its peer. For other clients,
-        or at a peer whose store lacks the job, the answer has only what the broadcast outcome says, and outcomeOnly is
-        true. Without an outcome the answer is 404, which names the requester to ask if this peer knows it.
+        The full job is visible to its submitter, its readers and the peer's administrators. For other clients, or if
+        the job is not in this peer's store, the response contains only the broadcast outcome, and outcomeOnly is true.
+        If there is no such outcome, the response is a 404 that names the job's requester, if this peer knows it.
       security: [{key: [read]}]
       parameters:
         - $ref: "#/components/parameters/Id"
@@ -228,7 +232,7 @@ paths:
           description: OK
           headers:
             Preference-Applied:
-              description: "With Prefer: wait, the longest wait; absent if the peer has not granted one."
+              description: "With Prefer: wait, the maximum wait that the peer applied; absent if it did not wait."
               schema: {type: string}
           content:
             application/json:
@@ -245,9 +249,9 @@ paths:
       tags: [jobs]
       summary: Delete a finished job
       description: >-
-        Removes the job with its payload, result, log and descendants. Its idempotency key keeps its effect, and its public outcome stays
-        in the ledger. The answer is 409 for an unfinished job, a child, and a job whose result a successor still
-        needs. A reader of the job may not delete it.
+        Deletes the job with its payload, result, log and descendants. Its idempotency key remains in effect, and its
+        public outcome stays in the ledger. Returns 409 for an unfinished job, a child, or a job whose result a
+        successor still needs. A reader of the job may not delete it.
       security: [{key: [submit]}]
       parameters:
         - $ref: "#/components/parameters/Id"
@@ -269,8 +273,9 @@ paths:
       tags: [jobs]
       summary: Fetch the result
       description: >-
-        The bytes as the worker delivered them, with its media type. JSON with files has a relative link in the place of each
-        file. If the header Accept names application/vnd.grapevine.files+json, those files are listed beside the JSON instead.
+        Returns the result exactly as the worker delivered it, with its media type. In JSON that contains files, each
+        file is replaced by a relative link. If the Accept header names application/vnd.grapevine.files+json, the files
+        are listed separately from the JSON instead.
       security: [{key: [read]}]
       parameters:
         - $ref: "#/components/parameters/Id"
@@ -280,13 +285,13 @@ paths:
           description: The result.
           headers:
             Preference-Applied:
-              description: "With Prefer: wait, the longest wait; absent if the peer has not granted one."
+              description: "With Prefer: wait, the maximum wait that the peer applied; absent if it did not wait."
               schema: {type: string}
             ETag:
               description: SHA-256 of the bytes; absent for JSON with files.
               schema: {type: string}
             Content-Disposition:
-              description: Has the name of a value that is one file.
+              description: Contains the file name if the value is a single file.
               schema: {type: string}
           content:
             "*/*":
@@ -316,20 +321,20 @@ paths:
         To try it, choose a file in the request body, below the optional parameters.
 
 
-        The body is the payload, such as a PDF, and may be empty. It keeps its media type.
-        Only application/x-ndjson is relabelled, as application/jsonl. A body that is declared as JSON must be valid, and
-        a work type with a schema, requirements or secrets in its payload takes only JSON.
+        The body is the payload, such as a PDF, and may be empty. Its media type is preserved, except that
+        application/x-ndjson is relabelled as application/jsonl. A body that is declared as JSON must be valid. A work
+        type with a schema, requirements or secrets in its payload accepts only JSON.
 
 
-        With a file name in the header Content-Disposition, the payload is one file of that name, whatever its media type.
-        Otherwise multipart/form-data becomes JSON with up to 100 000 files. A plain form, as curl sends it, becomes an
-        object of its texts and files, in which a repeated name is an array. A flat form begins with the part $, which
-        has the JSON with null in the place of each file. Each further part is a file, and is named after its place, such
-        as pages/0, with each step percent-encoded.
+        If the Content-Disposition header has a file name, the payload is a single file with that name, whatever its
+        media type. Otherwise, multipart/form-data is converted to JSON with up to 100 000 files. A plain form, as curl
+        sends it, becomes an object of its text fields and files, in which a repeated name becomes an array. A flat form
+        starts with a part named $, which contains the JSON with a null placeholder for each file. Each following part
+        is a file, named after the path to its placeholder, such as pages/0, with each segment percent-encoded.
 
 
-        An empty part with a SHA-256 in its header Grapevine-Digest stands for a file that this client has uploaded, or
-        that one of its jobs has.
+        An empty part with a SHA-256 in its Grapevine-Digest header refers to a file that this client has uploaded, or
+        that one of its jobs contains.
       security: [{key: [submit]}]
       parameters:
         - name: type
@@ -373,7 +378,9 @@ paths:
         - $ref: "#/components/parameters/BatchAfter"
         - $ref: "#/components/parameters/BatchAfterAny"
       requestBody:
-        description: A form keeps the name of the file. For a work type that takes plain bytes, send application/octet-stream or any other media type.
+        description: >-
+          A form preserves the file name. For a work type that accepts raw bytes, send application/octet-stream or any
+          other media type.
         # Generated Java clients send the first media type, but label every file as JSON if this list has JSON or a wildcard.
         content:
           multipart/form-data:
@@ -382,22 +389,22 @@ paths:
             schema: {type: string, format: binary}
       responses:
         "200":
-          description: "It ended within the time of Prefer: wait."
+          description: "The job finished within the time given in Prefer: wait."
           headers:
             Preference-Applied:
-              description: The longest wait.
+              description: The maximum wait that the peer applied.
               schema: {type: string}
             Location:
-              description: Its address.
+              description: The job's URL.
               schema: {type: string}
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Job"}
         "202":
-          description: It is accepted and stored.
+          description: The job was accepted and stored.
           headers:
             Location:
-              description: Its address.
+              description: The job's URL.
               schema: {type: string}
           content:
             application/json:
@@ -421,9 +428,9 @@ paths:
       tags: [jobs]
       summary: Submit several jobs at once
       description: >-
-        Stores all jobs in one commit, or none of them. They may differ in everything, and each then is an ordinary job.
-        If one is wrong, the pointers of the problem begin with its index, as in /jobs/17/timeout. An Idempotency-Key
-        covers the whole call. The body has at most 32 MiB.
+        Stores all jobs in one transaction, or none of them. The jobs are independent, and may have different types and
+        options. If a job is invalid, the error pointers include its index, as in /jobs/17/timeout. An Idempotency-Key
+        covers the whole request. The body may be at most 32 MiB.
       security: [{key: [submit]}]
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
@@ -457,10 +464,10 @@ paths:
     post:
       operationId: findFinishedJobs
       tags: [jobs]
-      summary: Ask which of many jobs have finished
+      summary: Check which of many jobs have finished
       description: >-
         Poll this to follow up to 1 000 jobs on one connection. The response lists at most 50 finished or missing jobs.
-        Leave those out of the next request. The call changes nothing, and does not wait.
+        Omit those jobs from the next request. This call is read-only, and does not wait.
       security: [{key: [read]}]
       requestBody:
         content:
@@ -492,12 +499,14 @@ paths:
       tags: [jobs]
       summary: Follow all jobs
       description: >-
-        Each time a job in this peer's store changes, an event named job has it as the list shows it; fast changes are
-        sent as one. Children are left out. The id of an event resumes the stream at the same peer.
+        Whenever a job in this peer's store changes, the stream sends an event named job, with the same data as in the
+        job list. Rapid changes are coalesced into one event. Children are omitted. To resume the stream at the same
+        peer, send the last event's id in Last-Event-ID.
 
 
-        An event named reload means that the stream lacks some changes: read the list. It is the first event of a new
-        stream, and also comes if a stream resumes too late or at another peer, or after an outage of a shared database.
+        An event named reload means that changes were missed, so read the job list again. It is the first event of a new
+        stream. It is also sent if a stream is resumed too late or at another peer, or after an outage of a shared
+        database.
       security: [{key: [read]}]
       parameters:
         - $ref: "#/components/parameters/LabelFilter"
@@ -526,9 +535,9 @@ paths:
       tags: [jobs]
       summary: Make a delayed or retrying job due now
       description: >-
-        Ends the delay of a job, or the pause before its next attempt. The job still waits for its predecessors, its
-        concurrency key, the rules of its queue and a worker. The answer is 409 if the job runs or has ended. A reader of the
-        job may not make this call.
+        Skips the rest of a job's delay, or of the backoff before its next attempt. The job still waits for its
+        predecessors, its concurrency key, its queue's rules and a worker. Returns 409 if the job is running or has
+        finished. A reader of the job may not make this call.
       security: [{key: [submit]}]
       parameters:
         - $ref: "#/components/parameters/Id"
@@ -554,9 +563,10 @@ paths:
       tags: [jobs]
       summary: Cancel a job
       description: >-
-        The answer is 202 when the cancellation is stored, and 503 if that takes more than eight seconds. The job gets no
-        further attempt. It is CANCELLED by then. If another
-        requester on the same database runs the job and does not answer, the job ends when it is back or is taken over.
+        Returns 202 once the cancellation is stored, or 503 if that takes more than eight seconds. The job gets no
+        further attempts, and is normally CANCELLED in the response. If the job is run by another requester on the same
+        database, and that requester is unresponsive, the job ends once the requester returns or its jobs are taken
+        over.
       security: [{key: [submit]}]
       parameters:
         - $ref: "#/components/parameters/Id"
@@ -582,9 +592,10 @@ paths:
       tags: [jobs]
       summary: Release the files of a finished job
       description: >-
-        Ends the hour for which the files of the job and its descendants must stay. They leave the client's quota, and are the first
-        to be deleted when room is short. They still stay for a successor, a retry or a callback. The call may be repeated.
-        The answer is 409 for an unfinished job and for a child. A reader of the job may not release it.
+        Ends the guaranteed one-hour retention of the files of the job and its descendants. The files no longer count
+        against the client's quota, and are deleted first when disk space is low. They are still retained while a
+        successor, a retry or a callback needs them. This call is idempotent. Returns 409 for an unfinished job or a
+        child. A reader of the job may not release it.
       security: [{key: [submit]}]
       parameters:
         - $ref: "#/components/parameters/Id"
@@ -606,23 +617,22 @@ paths:
       tags: [jobs]
       summary: Retry a dead job
       description: >-
-        Makes a new job with the payload and options of one that is FAILED, EXPIRED, REFUSED or CANCELLED. It waits for the
-        retries of its predecessors, and is refused if one that has to succeed is dead and has no retry.
-        The new job has retryOf, and the old one keeps its outcome and gets retriedBy. A repeated call
-        answers with the same new job. The successors that the failure has cancelled are retried too.
-        The retry of a parent or a batch reuses the children that have succeeded.
-        Options in the query replace those of the job, and of the children that run again.
-        Children cannot be retried.
+        Creates a new job with the payload and options of a FAILED, EXPIRED, REFUSED or CANCELLED job. The new job waits
+        for the retries of its predecessors. The call is rejected if a predecessor that must succeed is dead and has not
+        been retried. The new job has retryOf, and the old job keeps its outcome and gets retriedBy. Repeating the call
+        returns the same new job. Successors that were cancelled because of the failure are retried too. The retry of a
+        parent or batch reuses the children that succeeded. Options in the query string override the options of the job
+        and of the children that run again. Children cannot be retried individually.
       security: [{key: [submit]}]
       parameters:
         - $ref: "#/components/parameters/Id"
         - name: timeout
           in: query
-          description: Time for the whole retry, such as 2h.
+          description: Timeout for the entire retry, such as 2h.
           schema: {$ref: "#/components/schemas/TimeLimit"}
         - name: attemptTimeout
           in: query
-          description: Time for one attempt, such as 30m.
+          description: Timeout for each attempt, such as 30m.
           schema: {$ref: "#/components/schemas/TimeLimit"}
         - $ref: "#/components/parameters/BatchMaxAttempts"
         - $ref: "#/components/parameters/BatchBackoff"
@@ -631,7 +641,7 @@ paths:
           description: The new job.
           headers:
             Location:
-              description: Its address.
+              description: The job's URL.
               schema: {type: string}
           content:
             application/json:
@@ -653,14 +663,14 @@ paths:
       tags: [jobs]
       summary: Retry the dead jobs that match a filter
       description: >-
-        Retries the oldest jobs that match and have no retry yet, each as retryJob does. If the answer has a nextCursor,
-        call again with it for newer ones. The cursor leaves out jobs that were submitted after the first call. A body is refused.
-        Children are retried only with their parent.
+        Retries the oldest matching jobs that have not been retried yet, each as retryJob does. If the response has a
+        nextCursor, pass it in another call to continue with newer jobs. The cursor excludes jobs that were submitted
+        after the first call. The request must not have a body. Children are retried only with their parent.
       security: [{key: [submit]}]
       parameters:
         - name: status
           in: query
-          description: "May be repeated, or have several values with commas. Default: FAILED, EXPIRED and REFUSED."
+          description: "May be repeated or comma-separated. Default: FAILED, EXPIRED and REFUSED."
           schema: {type: array, items: {type: string, enum: [REFUSED, FAILED, CANCELLED, EXPIRED]}}
         - $ref: "#/components/parameters/LabelFilter"
         - $ref: "#/components/parameters/TypeFilter"
@@ -671,18 +681,20 @@ paths:
         - $ref: "#/components/parameters/ConcurrencyKeyFilter"
         - name: retried
           in: query
-          description: Can only be false, since a job has only one retry. It is accepted so that the filter of a list can be reused.
+          description: >-
+            Can only be false, since a job has only one retry. It is accepted so that the filters of listJobs can be
+            reused.
           schema: {type: boolean, enum: [false]}
         - $ref: "#/components/parameters/RetryingFilter"
         - $ref: "#/components/parameters/ErrorFilter"
         - $ref: "#/components/parameters/AfterFilter"
         - name: limit
           in: query
-          description: Most jobs to retry.
+          description: Maximum number of jobs to retry.
           schema: {type: integer, format: int32, default: 1000, maximum: 1000, minimum: 1}
         - name: cursor
           in: query
-          description: The nextCursor of the page before.
+          description: The nextCursor of the previous page.
           schema: {type: string, pattern: "^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}_[0-9]{1,14}$"}
       responses:
         "202":
@@ -705,15 +717,15 @@ paths:
       tags: [jobs]
       summary: Cancel the unfinished jobs that match a filter
       description: >-
-        Cancels the newest jobs that match. Filters never match children, unless they name a worker. So a
-        type that only children have matches nothing; cancel their parent instead.
-        At least one filter must be given. If the answer has a nextCursor, call again
-        with it for older ones. A body is refused.
+        Cancels the newest matching jobs. Children match only if the worker filter is set. So filtering by a type that
+        only children have matches nothing; cancel their parent instead. At least one filter is required. If the
+        response has a nextCursor, pass it in another call to continue with older jobs. The request must not have a
+        body.
       security: [{key: [submit]}]
       parameters:
         - name: status
           in: query
-          description: "May be repeated, or have several values with commas. Default: all five."
+          description: "May be repeated or comma-separated. Default: all five."
           schema: {type: array, items: {type: string, enum: [SCHEDULED, QUEUED, SOLICITING, DIALING, RUNNING]}}
         - $ref: "#/components/parameters/LabelFilter"
         - $ref: "#/components/parameters/TypeFilter"
@@ -728,12 +740,12 @@ paths:
         - $ref: "#/components/parameters/AfterFilter"
         - name: limit
           in: query
-          description: Most jobs to cancel.
+          description: Maximum number of jobs to cancel.
           schema: {type: integer, format: int32, default: 1000, maximum: 1000, minimum: 1}
         - $ref: "#/components/parameters/PageCursor"
       responses:
         "202":
-          description: The cancelled jobs, and those that ended in another way first.
+          description: The cancelled jobs, and the matching jobs that finished before they could be cancelled.
           content:
             application/json:
               schema: {$ref: "#/components/schemas/JobChanges"}
@@ -751,14 +763,14 @@ paths:
       tags: [jobs]
       summary: Delete the finished jobs that match a filter
       description: >-
-        Deletes the newest jobs that match, each as deleteJob does. Children are deleted only with their parent.
-        At least one filter must be given. If the answer has
-        a nextCursor, call again with it for older ones. A body is refused.
+        Deletes the newest matching jobs, each as deleteJob does. Children are deleted only with their parent. At least
+        one filter is required. If the response has a nextCursor, pass it in another call to continue with older jobs.
+        The request must not have a body.
       security: [{key: [submit]}]
       parameters:
         - name: status
           in: query
-          description: "May be repeated, or have several values with commas. Default: all five."
+          description: "May be repeated or comma-separated. Default: all five."
           schema: {type: array, items: {type: string, enum: [SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]}}
         - $ref: "#/components/parameters/LabelFilter"
         - $ref: "#/components/parameters/TypeFilter"
@@ -773,7 +785,7 @@ paths:
         - $ref: "#/components/parameters/AfterFilter"
         - name: limit
           in: query
-          description: Most jobs to delete.
+          description: Maximum number of jobs to delete.
           schema: {type: integer, format: int32, default: 1000, maximum: 1000, minimum: 1}
         - $ref: "#/components/parameters/PageCursor"
       responses:
@@ -796,17 +808,17 @@ paths:
       tags: [queues]
       summary: List the queues
       description: >-
-        One for each work type that has jobs, workers or rules. The counts are those of all clients and all requesters on
-        this store. In a large store they may be some seconds old.
+        Lists one queue for each work type that has jobs, workers or rules. The counts cover all clients and all
+        requesters that share this store. In a large store, they may be a few seconds out of date.
       security: [{key: [read]}]
       parameters:
         - name: limit
           in: query
-          description: Most items in the page.
+          description: Maximum number of items per page.
           schema: {type: integer, format: int32, default: 1000, maximum: 1000, minimum: 1}
         - name: cursor
           in: query
-          description: The nextCursor of the page before.
+          description: The nextCursor of the previous page.
           schema: {$ref: "#/components/schemas/WorkTypeName"}
       responses:
         "200":
@@ -826,7 +838,7 @@ paths:
       operationId: getQueue
       tags: [queues]
       summary: Read a queue
-      description: Every work type has a queue, so a type that has never been used has an empty one.
+      description: Every work type has a queue. For a type that has never been used, the queue is empty.
       security: [{key: [read]}]
       parameters:
         - name: type
@@ -851,7 +863,9 @@ paths:
       operationId: changeQueue
       tags: [queues]
       summary: Pause a queue, limit its rate or set its reward
-      description: The rules hold for all requesters on this store, and survive restarts. Omitted members stay as they are.
+      description: >-
+        The rules apply to all requesters that share this store, and survive restarts. Omitted fields are left
+        unchanged.
       security: [{key: [admin]}]
       parameters:
         - name: type
@@ -867,7 +881,7 @@ paths:
             examples:
               pause: {summary: Start no more jobs, value: {paused: true}}
               limit: {summary: Start at most 100 jobs in any minute, value: {rateLimit: {jobs: 100, per: 1m}}}
-              reward: {summary: Record 5 for each success, value: {reward: 5}}
+              reward: {summary: Record a reward of 5 for each success, value: {reward: 5}}
         required: true
       responses:
         "200":
@@ -890,14 +904,14 @@ paths:
       tags: [jobs]
       summary: Read or follow the history of a job
       description: >-
-        As JSON: the history so far. As text/event-stream: the history and then each further entry until the outcome.
-        The id of an event is its sequence, its name is its kind, and its data is the entry as JSON.
+        As JSON, returns the history so far. As text/event-stream, sends the history and then each new event until the
+        job finishes. An event's id is its sequence number, its name is its kind, and its data is the JobEvent as JSON.
       security: [{key: [read]}]
       parameters:
         - $ref: "#/components/parameters/Id"
         - name: Last-Event-ID
           in: header
-          description: Sequence of the last entry that the client has.
+          description: Sequence number of the last event that the client has received.
           schema: {type: string, pattern: "^[0-9]{0,9}$"}
       responses:
         "200":
@@ -910,7 +924,7 @@ paths:
               example:
                 "id: 1\nevent: SUBMITTED\ndata: {\"sequence\":1,\"kind\":\"SUBMITTED\",\"at\":\"2027-01-01T03:43:17.599Z\",\"requester\":\"12D3KooWLVbXXMLenwgLcBczHYmchwES3cD7fXXu9gmPTp2SLt2k\",\"requesterName\":\"server\"}\n\n"
         "204":
-          description: The client that resumes a stream has every entry already.
+          description: The job has finished, and the resuming client has already received all events.
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthenticated"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -925,8 +939,8 @@ paths:
       tags: [jobs]
       summary: Read or follow the log of a job
       description: >-
-        The last 64 KiB that each attempt has logged. A line such as `--- attempt 2 ---` separates the attempts. The log
-        is as private as the payload.
+        Returns the last 64 KiB that each attempt has logged. A line such as `--- attempt 2 ---` separates the attempts.
+        Only clients that may read the payload may read the log.
       security: [{key: [read]}]
       parameters:
         - $ref: "#/components/parameters/Id"
@@ -959,9 +973,9 @@ paths:
       tags: [jobs]
       summary: Fetch the payload
       description: >-
-        The bytes as they were submitted, but with `***` for secrets such as the `headers` of a scrape. With payloadFrom, it is
-        empty and of the type application/vnd.grapevine.pending until that job has succeeded. JSON with files is shown with a
-        link for each file.
+        Returns the payload as it was submitted, with secrets such as the `headers` of a scrape masked as `***`. With
+        payloadFrom, the payload is empty and has the type application/vnd.grapevine.pending until the source job has
+        succeeded. JSON with files is returned with a link for each file.
       security: [{key: [read]}]
       parameters:
         - $ref: "#/components/parameters/Id"
@@ -973,7 +987,7 @@ paths:
               description: SHA-256 of the bytes; absent for JSON with files.
               schema: {type: string}
             Content-Disposition:
-              description: Has the name of a value that is one file.
+              description: Contains the file name if the value is a single file.
               schema: {type: string}
           content:
             "*/*":
@@ -998,14 +1012,14 @@ paths:
       operationId: getJobFile
       tags: [files]
       summary: Fetch a file of the payload or result
-      description: The answer is 410 for every file that the job does not have, whether or not it once had it.
+      description: Returns 410 if the job does not have the file, whether it was deleted or never existed.
       security: [{key: [read]}]
       parameters:
         - $ref: "#/components/parameters/Id"
         - $ref: "#/components/parameters/FileDigest"
         - name: name
           in: query
-          description: The file name for the header Content-Disposition of the answer.
+          description: The file name for the response's Content-Disposition header.
           schema: {type: string}
       responses:
         "200":
@@ -1031,10 +1045,10 @@ paths:
     post:
       operationId: findMissingFiles
       tags: [files]
-      summary: Ask which files have to be uploaded
+      summary: Check which files need to be uploaded
       description: >-
-        A client can refer only to files that it has uploaded, or that its jobs have. So a file that only other clients
-        have is missing too.
+        A client can refer only to files that it has uploaded, or that its jobs contain. A file that only other clients
+        have is therefore reported as missing.
       security: [{key: [submit]}]
       requestBody:
         content:
@@ -1043,7 +1057,7 @@ paths:
         required: true
       responses:
         "200":
-          description: Those of the digests that this client cannot refer to.
+          description: The digests of the files that this client must upload.
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Digests"}
@@ -1062,8 +1076,9 @@ paths:
       tags: [files]
       summary: Upload a file
       description: >-
-        The forms of this client can then refer to it. The upload counts in the client's quota, and lasts for an hour, or
-        until a job has the file. The answer is 400 if the body has another digest.
+        This client can then refer to the file by its digest in multipart submissions. The upload counts against the
+        client's quota, and is retained for an hour, or until a job uses the file. Returns 400 if the body does not
+        match the digest.
       security: [{key: [submit]}]
       parameters:
         - $ref: "#/components/parameters/FileDigest"
@@ -1087,16 +1102,16 @@ paths:
       operationId: listSchedules
       tags: [schedules]
       summary: List the schedules
-      description: Those of the client, or all for an administrator, in the order of their names.
+      description: Lists the client's schedules, sorted by name. An administrator gets the schedules of all clients.
       security: [{key: [read]}]
       parameters:
         - name: limit
           in: query
-          description: Most items in the page.
+          description: Maximum number of items per page.
           schema: {type: integer, format: int32, default: 50, maximum: 100, minimum: 1}
         - name: cursor
           in: query
-          description: The nextCursor of the page before.
+          description: The nextCursor of the previous page.
           schema: {type: string, pattern: "^(.*~.*)?$"}
       responses:
         "200":
@@ -1118,9 +1133,9 @@ paths:
       summary: Create or replace a schedule
       description: >-
         Each tick submits the job once, with the label schedule=NAME. A tick is skipped while the previous job is
-        unfinished, and the ticks that were missed while no requester was on make one job in all. Each client has its own
-        names. If the job changes, the previous one is cancelled unless it has started. A body with only the member paused
-        changes nothing else.
+        unfinished. Ticks that were missed while no requester was running are coalesced into one job. Schedule names are
+        scoped per client. If the job definition changes, the previous job is cancelled unless it has started. A body
+        that contains only paused pauses or resumes the schedule, and changes nothing else.
       security: [{key: [submit]}]
       parameters:
         - $ref: "#/components/parameters/ScheduleName"
@@ -1131,17 +1146,17 @@ paths:
             schema: {$ref: "#/components/schemas/ScheduleSubmission"}
             examples:
               nightly:
-                summary: Each night at three in Berlin
+                summary: Every night at 03:00 Berlin time
                 value: {cron: "0 3 * * *", zone: Europe/Berlin, job: {type: echo, payload: {report: sales}}}
         required: true
       responses:
         "200":
-          description: The schedule is replaced.
+          description: The schedule was replaced.
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Schedule"}
         "201":
-          description: The schedule is new.
+          description: The schedule was created.
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Schedule"}
@@ -1180,7 +1195,7 @@ paths:
       operationId: deleteSchedule
       tags: [schedules]
       summary: Delete a schedule
-      description: The jobs that it has made stay.
+      description: Jobs that the schedule has already submitted are not affected.
       security: [{key: [submit]}]
       parameters:
         - $ref: "#/components/parameters/ScheduleName"
@@ -1200,7 +1215,7 @@ paths:
       operationId: runSchedule
       tags: [schedules]
       summary: Run a schedule now
-      description: Makes its job at once, also during a pause. The next tick stays as it is.
+      description: Submits the schedule's job immediately, even if the schedule is paused. The next tick is not affected.
       security: [{key: [submit]}]
       parameters:
         - $ref: "#/components/parameters/ScheduleName"
@@ -1210,7 +1225,7 @@ paths:
           description: The new job.
           headers:
             Location:
-              description: Its address.
+              description: The job's URL.
               schema: {type: string}
           content:
             application/json:
@@ -1231,24 +1246,29 @@ paths:
       tags: [batches]
       summary: Submit up to 100 000 items of one type as one request
       description: >-
-        The body has one item per line, each a JSON value of at most 1 MiB that fits the schema of the work type; or it
-        is one JSON document with the members type, common and items. If an item is wrong, nothing is submitted. Each item
-        becomes a child of the batch, which is itself a job: read, list, cancel, retry and delete it under /api/v1/jobs.
-        As application/vnd.grapevine.children, the items may be files of any size: each is a line
-        such as {"mediaType":"image/png","size":512} that is followed by so many bytes, or a line {"payload":…}.
-        Items with named or shared files are sent as multipart/form-data. Its first part, $, is such a list with that media
-        type, and the further parts 0, 1, … are the files, as for submitRawJob. A line names them by their places, as in
-        {"payload":{"video":null},"files":{"/video":0}}.
+        The body is either one item per line, or one JSON document with the fields type, common and items. Each item is
+        a JSON value of at most 1 MiB that matches the work type's schema. If an item is invalid, nothing is submitted.
+        Each item becomes a child of the batch, which is itself a job: read, list, cancel, retry and delete it under
+        /api/v1/jobs.
+
+
+        With application/vnd.grapevine.children, the items may be files of any size. Each item is either a line such as
+        {"mediaType":"image/png","size":512} followed by the given number of bytes, or a line {"payload":…}.
+
+
+        Send items with named or shared files as multipart/form-data. The first part, $, is a list of items with the
+        media type above. The following parts 0, 1, … are the files, as for submitRawJob. Each line maps the JSON
+        pointers of its file placeholders to part numbers, as in {"payload":{"video":null},"files":{"/video":0}}.
       security: [{key: [submit]}]
       parameters:
         - name: type
           in: query
-          description: Work type; required unless the body has it.
+          description: Work type; required unless it is given in the body.
           schema: {$ref: "#/components/schemas/WorkTypeName"}
           example: echo
         - name: delivery
           in: query
-          description: As for a job, for each item.
+          description: As in JobSubmission. It applies to each item.
           schema: {type: string, enum: [AT_LEAST_ONCE, AT_MOST_ONCE]}
         - name: policy
           in: query
@@ -1287,22 +1307,22 @@ paths:
         required: true
       responses:
         "200":
-          description: "It ended within the time of Prefer: wait."
+          description: "The job finished within the time given in Prefer: wait."
           headers:
             Preference-Applied:
-              description: The longest wait.
+              description: The maximum wait that the peer applied.
               schema: {type: string}
             Location:
-              description: Its address.
+              description: The job's URL.
               schema: {type: string}
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Job"}
         "202":
-          description: It is accepted and stored.
+          description: The job was accepted and stored.
           headers:
             Location:
-              description: Its address.
+              description: The job's URL.
               schema: {type: string}
           content:
             application/json:
@@ -1326,11 +1346,11 @@ paths:
       tags: [batches]
       summary: Read the results of the items
       description: >-
-        One line for each item that is over, in the order in which the items ended: {"item":7,"result":…},
-        {"item":7,"mediaType":"…","base64":"…"} if the result is not JSON, or {"item":7,"failure":{…}}. Items are counted from 1.
-        A result that is one file also has its name. The line is {"item":7,"job":"…"} if the result is JSON with files, is
-        gone, or is not JSON and has more than 128 KiB; fetch the result of that job then.
-        The id may also be that of any other job with children.
+        Returns one line for each finished item, in completion order: {"item":7,"result":…},
+        {"item":7,"mediaType":"…","base64":"…"} if the result is not JSON, or {"item":7,"failure":{…}}. Items are
+        numbered from 1. If the result is a single file, the line also has its name. The line is {"item":7,"job":"…"} if
+        the result is JSON with files, was deleted, or is not JSON and larger than 128 KiB; in that case, fetch that
+        job's result. This call also works for any other job with children.
       security: [{key: [read]}]
       parameters:
         - $ref: "#/components/parameters/Id"
@@ -1339,7 +1359,7 @@ paths:
         - $ref: "#/components/parameters/ResultsAfter"
       responses:
         "200":
-          description: The lines.
+          description: One line of JSON per item.
           content:
             application/x-ndjson:
               schema: {type: string}
@@ -1375,8 +1395,8 @@ paths:
     post:
       operationId: makeLoginLink
       tags: [access]
-      summary: Make a link that logs a browser in with your rights
-      description: It works once, within ten minutes, at the peers that have this store and the same key.
+      summary: Create a link that logs a browser in with your rights
+      description: The link can be used once, within ten minutes, on any peer that has the same store and the same key.
       security: [{key: [read]}]
       responses:
         "200":
@@ -1395,11 +1415,12 @@ paths:
     post:
       operationId: logIn
       tags: [access]
-      summary: Exchange the code of a link, or a key, for a token
+      summary: Exchange a login link's code or a key for a token
       description: >-
-        Send either as you send a key. The token works like the key for 30 days, at the peers that have this store and
-        the same key. With SQLite it also ends when the peer stops. A key with the right `admin` is refused, except by
-        the dashboard of an application. A token, also one of an OIDC issuer, is returned unchanged.
+        Send the code or key as the bearer token. The returned token has the key's rights for 30 days, on any peer that
+        has the same store and the same key. With SQLite, it also expires when the peer stops. A key with the `admin`
+        right is rejected, except by an application's dashboard. If you send a token, including an OIDC token, it is
+        returned unchanged.
       security: [{key: [read]}]
       responses:
         "200":
@@ -1416,8 +1437,8 @@ paths:
     delete:
       operationId: logOut
       tags: [access]
-      summary: End the login of this call
-      description: All tokens and links that were derived from the same login end with it.
+      summary: Log out
+      description: Revokes all tokens and links that were derived from the same login.
       security: [{key: [read]}]
       responses:
         "204":
@@ -1435,8 +1456,8 @@ paths:
       tags: [access]
       summary: Show the secret that signs your callbacks
       description: >-
-        Give it to the receiver of your callbacks. It is derived from your key and reveals nothing of it. All peers that
-        have the key answer with the same secret, and it changes when the key does.
+        Give the secret to the receiver of your callbacks. It is derived from your key, but does not reveal the key. All
+        peers that have the key return the same secret, and the secret changes when the key does.
       security: [{key: [submit]}]
       responses:
         "200":
@@ -1456,7 +1477,9 @@ paths:
       operationId: getActivity
       tags: [network]
       summary: Show queue depth, throughput and waiting time of the last hour
-      description: For each minute, the jobs that this requester has run. It counts from its own start.
+      description: >-
+        Returns per-minute statistics of the jobs that this requester has run. The statistics are reset when the
+        requester restarts.
       security: [{key: [read]}]
       responses:
         "200":
@@ -1477,7 +1500,8 @@ paths:
       tags: [queues]
       summary: Show the successes, failures and run times of each queue in the last hour
       description: >-
-        It counts the jobs of all clients that this store still has. In a large store the answer may be some seconds old.
+        Counts the jobs of all clients that are still in this store. In a large store, the counts may be a few seconds
+        out of date.
       security: [{key: [read]}]
       responses:
         "200":
@@ -1498,8 +1522,9 @@ paths:
       tags: [network]
       summary: Find out what is wrong with this peer
       description: >-
-        Dials known peers, compares clocks and names, and checks the store, the disk and the servers of work types. It
-        looks anew at each call, which takes up to 15 seconds. A machine that is off is not a fault.
+        Dials known peers, compares clocks and names, and checks the store, the disk and the servers that work types
+        depend on. Each call runs the checks again, which takes up to 15 seconds. An offline machine is not treated as
+        an error.
       security: [{key: [read]}]
       responses:
         "200":
@@ -1540,9 +1565,9 @@ paths:
       tags: [members]
       summary: Invite a machine to the network
       description: >-
-        This peer has to be an administrator, and to run when the new machine joins. In a cluster, any requester on the
-        same database can admit the machine. A cluster needs a configured outside address to invite, and a network with
-        only a shared key has no invitations.
+        This peer must be an administrator, and must be running when the new machine joins. In a cluster, any requester
+        on the same database can admit the machine. A cluster can invite only if an outside address is configured. A
+        network with only a shared key does not support invitations.
       security: [{key: [admin]}]
       requestBody:
         content:
@@ -1572,12 +1597,12 @@ paths:
       tags: [members]
       summary: Leave the network
       description: >-
-        An administrator that is connected now removes this peer from the members. The call is refused while this peer
-        has unfinished jobs, and the problem names them.
+        Asks a currently connected administrator to remove this peer from the member list. The call is rejected while
+        this peer has unfinished jobs, which the error lists.
       security: [{key: [admin]}]
       responses:
         "204":
-          description: It has left the network.
+          description: This peer has left the network.
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthenticated"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -1590,11 +1615,11 @@ paths:
     put:
       operationId: pauseMachine
       tags: [members]
-      summary: Take no work for a while
+      summary: Pause this machine's worker
       description: >-
-        The machine takes no jobs of any type, and still submits its own. Running jobs get the drain limit to finish,
-        and then other workers take them. The pause replaces an earlier one, and
-        survives a restart. The list of members shows it.
+        The machine stops accepting jobs of any type, but can still submit jobs. Running jobs may finish within
+        grapevine.jobs.drain-limit, and are then reassigned to other workers. The pause replaces any earlier one,
+        survives a restart, and is shown in the member list.
       security: [{key: [admin]}]
       parameters:
         - name: seconds
@@ -1636,7 +1661,7 @@ paths:
       operationId: listMembers
       tags: [members]
       summary: List the members of the network
-      description: Includes members that are off. A network without a list of members has those that this peer knows.
+      description: Includes offline members. If the network has no member list, returns the peers that this peer knows.
       security: [{key: [read]}]
       responses:
         "200":
@@ -1657,9 +1682,10 @@ paths:
       tags: [members]
       summary: Remove a machine or a pool from the network
       description: >-
-        The other members disconnect the machine; those that are off do so when they are back. This peer has to be an
-        administrator, appointed before the machine if that is one, too. Its unused invitations for single machines stop
-        working. A machine of a pool can only be removed with its whole pool.
+        The other members disconnect the machine; offline members do so when they return. This peer must be an
+        administrator. To remove another administrator, it must have been appointed first. This peer's unused
+        invitations for single machines stop working. A machine in a pool can be removed only by removing the entire
+        pool.
       security: [{key: [admin]}]
       parameters:
         - $ref: "#/components/parameters/Machine"
@@ -1681,8 +1707,8 @@ paths:
       tags: [members]
       summary: Set the work types of a machine or a pool
       description: >-
-        Replaces the earlier types. This peer has to be an administrator. An administrator always has all rights, a pool
-        always has types, and a machine of a pool has those of its pool.
+        Replaces the previous types. This peer must be an administrator. An administrator always has all rights, a pool
+        is always restricted to a list of types, and a machine in a pool has its pool's types.
       security: [{key: [admin]}]
       parameters:
         - $ref: "#/components/parameters/Machine"
@@ -1733,7 +1759,8 @@ paths:
       operationId: listOutcomes
       tags: [ledger]
       summary: List the outcomes in this peer's ledger
-      description: Of the jobs of all requesters, the latest first. Each has a valid signature of its requester.
+      description: >-
+        Lists the job outcomes of all requesters, latest first. Each outcome has a valid signature from its requester.
       security: [{key: [read]}]
       parameters:
         - name: status
@@ -1759,7 +1786,7 @@ paths:
         - $ref: "#/components/parameters/PageLimit"
         - name: cursor
           in: query
-          description: The nextCursor of the page before.
+          description: The nextCursor of the previous page.
           schema: {type: string, pattern: "^[1-9][0-9]{0,17}$"}
       responses:
         "200":
@@ -1781,18 +1808,18 @@ paths:
       tags: [ledger]
       summary: Sum up the work of each peer
       description: >-
-        Counts the outcomes with a result, also those that were dropped. The longest run time comes first. The usage is
-        what the requesters state.
+        Sums the outcomes that have a result, including outcomes that have since been dropped from the ledger. The
+        totals are sorted by run time, longest first. The usage is as reported by the requesters.
       security: [{key: [read]}]
       parameters:
         - name: by
           in: query
-          description: "worker: for each peer that did work. requester: for each peer that asked for it."
+          description: "worker: group by the peer that did the work. requester: group by the peer that requested it."
           required: true
           schema: {type: string, enum: [worker, requester]}
         - name: limit
           in: query
-          description: Most items.
+          description: Maximum number of items.
           schema: {type: integer, format: int32, default: 50, maximum: 1000, minimum: 1}
       responses:
         "200":
@@ -1813,8 +1840,8 @@ paths:
       tags: [ledger]
       summary: List what each payee has earned in each month
       description: >-
-        The exact sums for the jobs of this peer's store, including those that were deleted. A job counts in the month in
-        which it has ended. The oldest month comes first.
+        Returns exact totals for the jobs in this peer's store, including deleted jobs. A job counts towards the month
+        in which it finished. The oldest month comes first.
       security: [{key: [read]}]
       parameters:
         - $ref: "#/components/parameters/Month"
@@ -1836,7 +1863,9 @@ paths:
       operationId: exportRewards
       tags: [ledger]
       summary: Export the rewards as CSV
-      description: The rows of listRewards. A name that a spreadsheet would run as a formula gets an apostrophe in front.
+      description: >-
+        Returns the rows of listRewards. A name that a spreadsheet would interpret as a formula is prefixed with an
+        apostrophe.
       security: [{key: [read]}]
       parameters:
         - $ref: "#/components/parameters/Month"
@@ -1862,12 +1891,12 @@ paths:
       tags: [ledger]
       summary: Get the signed envelope of outcomes
       description: >-
-        The bytes that the requester signed (libp2p RFC 0002). Each receipt in them has the signature of its worker.
+        Returns the bytes that the requester signed (libp2p RFC 0002). Each receipt in them is signed by its worker.
       security: [{key: [read]}]
       parameters:
         - name: number
           in: path
-          description: The envelope of an outcome in the list of this peer.
+          description: The envelope number of an outcome, as returned by listOutcomes on this peer.
           required: true
           schema: {type: integer, format: int64, minimum: 1, maximum: 9007199254740991}
       responses:
@@ -1890,8 +1919,9 @@ paths:
       tags: [network]
       summary: List the work types that this peer knows
       description: >-
-        Its own types, and up to 256 of its workers, each with the schema of its payload. Only the worker checks payloads
-        against the schema of a type that this peer lacks. The peer also accepts jobs of types that are not listed.
+        Lists this peer's own work types and up to 256 types that its workers offer, each with its payload schema. For a
+        type that this peer does not offer itself, only the worker validates payloads. The peer also accepts jobs of
+        types that are not listed.
       security: [{key: [read]}]
       responses:
         "200":
@@ -1912,17 +1942,18 @@ paths:
       tags: [network]
       summary: List the peers that this one knows
       description: >-
-        Includes this peer. Peers announce themselves now and then, so a load may be old and a peer may be gone.
+        Includes this peer. Peers announce themselves periodically, so a load may be out of date, and a listed peer may
+        be offline.
       security: [{key: [read]}]
       parameters:
         - name: type
           in: query
-          description: Only peers that do this work type, such as echo.
+          description: Only peers that offer this work type, such as echo.
           schema: {$ref: "#/components/schemas/WorkTypeName"}
         - $ref: "#/components/parameters/PageLimit"
         - name: cursor
           in: query
-          description: The nextCursor of the page before.
+          description: The nextCursor of the previous page.
           schema: {$ref: "#/components/schemas/PeerId"}
       responses:
         "200":
@@ -1941,7 +1972,7 @@ paths:
     get:
       operationId: listProblems
       tags: [problems]
-      summary: List the types of problems
+      summary: List the problem types
       security: [{key: [read]}]
       responses:
         "200":
@@ -1960,7 +1991,7 @@ paths:
     get:
       operationId: getProblem
       tags: [problems]
-      summary: Explain a type of problem
+      summary: Explain a problem type
       security: [{key: [read]}]
       parameters:
         - name: name
@@ -1987,8 +2018,8 @@ components:
     key:
       type: http
       description: >-
-        A key of this peer, such as the one in data/access.key, or a token of its OIDC issuer. Each call
-        names the right that it needs: each of metrics, read, submit and admin includes those before it.
+        A key of this peer, such as the one in data/access.key, or a token from its OIDC issuer. Each operation states
+        the right that it needs. The rights are metrics, read, submit and admin, and each includes the ones before it.
       scheme: bearer
 
   parameters:
@@ -2000,12 +2031,12 @@ components:
     BatchMaxAttempts:
       name: maxAttempts
       in: query
-      description: How often the job, or an item, may fail.
+      description: Maximum number of attempts for the job, or for each item.
       schema: {type: integer, format: int32, minimum: 1, maximum: 999999999}
     BatchAttemptTimeout:
       name: attemptTimeout
       in: query
-      description: Time for one attempt of the job or an item, such as PT30S or 2h; 10 minutes by default.
+      description: Timeout for each attempt of the job or an item, such as PT30S or 2h; 10 minutes by default.
       schema: {$ref: "#/components/schemas/TimeLimit"}
     BatchPriority:
       name: priority
@@ -2015,7 +2046,7 @@ components:
     BatchReader:
       name: reader
       in: query
-      description: A further client that may read and cancel it, as for a job; may be repeated.
+      description: An additional client that may read and cancel the job or batch; may be repeated.
       schema: {type: array, items: {type: string, pattern: "^[!-~]([ -~]{0,126}[!-~])?$"}, maxItems: 16}
     BatchCallback:
       name: callback
@@ -2030,12 +2061,12 @@ components:
     BatchDelay:
       name: delay
       in: query
-      description: The same as runAt, counted from now, such as 2h.
+      description: Like runAt, but relative to now, such as 2h.
       schema: {$ref: "#/components/schemas/Delay"}
     BatchBackoff:
       name: backoff
       in: query
-      description: The pauses before further attempts, as JSON such as {"initial":"30s","max":"6h"}.
+      description: The delays between attempts, as JSON such as {"initial":"30s","max":"6h"}.
       schema:
         type: string
         pattern: ^\s*\{[\s\S]*\}\s*$
@@ -2057,13 +2088,13 @@ components:
     BatchAfterAny:
       name: afterAny
       in: query
-      description: A job or batch of this client that must have ended first, with whatever outcome; may be repeated.
+      description: A job or batch of this client that must finish first, with any outcome; may be repeated.
       schema: {type: array, items: {type: string, format: uuid}, maxItems: 100}
     BatchRequirements:
       name: requirements
       in: query
       description: >-
-        Requirements on the workers, as JSON of the form that a job has, such as
+        Requirements on the workers, as JSON in the same format as in JobSubmission, such as
         {"hard":[{"attribute":"region","is":"EQUALS","value":"eu"}]}.
       schema:
         type: string
@@ -2071,7 +2102,9 @@ components:
     BatchTimeout:
       name: timeout
       in: query
-      description: "Time for all items from when the batch becomes due, such as 10m. Default: the limit of the peer, usually a year."
+      description: >-
+        Timeout for the entire batch, measured from when it becomes due, such as 10m. Default: the peer's limit, usually
+        a year.
       schema: {$ref: "#/components/schemas/TimeLimit"}
     BatchPreferredWorker:
       name: preferredWorker
@@ -2098,7 +2131,7 @@ components:
     IdempotencyKey:
       name: Idempotency-Key
       in: header
-      description: Optional. With a name such as invoice-7, you can safely repeat the request at this peer.
+      description: Optional. A unique value such as invoice-7, which makes it safe to repeat the request at this peer.
       schema: {type: string, maxLength: 255, minLength: 1, pattern: "^[!-~][ -~]*$"}
     LabelFilter:
       name: label
@@ -2108,7 +2141,7 @@ components:
     LastEventID:
       name: Last-Event-ID
       in: header
-      description: Id of the last event that the client has.
+      description: Id of the last event that the client has received.
       schema: {type: string}
     Machine:
       name: peerId
@@ -2119,17 +2152,19 @@ components:
     PageCursor:
       name: cursor
       in: query
-      description: The nextCursor of the page before.
+      description: The nextCursor of the previous page.
       schema: {type: string, format: uuid}
     PageLimit:
       name: limit
       in: query
-      description: Most items in the page.
+      description: Maximum number of items per page.
       schema: {type: integer, format: int32, default: 50, maximum: 1000, minimum: 1}
     Month:
       name: month
       in: query
-      description: A month in UTC, such as 2030-01, or the word earlier. By default, all months are included.
+      description: >-
+        A month in UTC, such as 2030-01, or the word earlier for totals that predate monthly accounting. By default, all
+        months are included.
       schema: {type: string, pattern: "^([0-9]{4}-(0[1-9]|1[0-2])|earlier)$"}
     Prefer:
       name: Prefer
@@ -2141,30 +2176,29 @@ components:
       name: Prefer
       in: header
       description: >-
-        wait=N: hold the answer until the outcome is there, for at most N seconds and the peer's limit of 25 by default
-        (RFC 7240). Then answer as without the header, so check the status and repeat the call if need be.
+        wait=N: wait up to N seconds for the outcome (RFC 7240). The peer caps the wait, by default at 25 seconds. It
+        then responds as it would without the header, so check the status and repeat the call if necessary.
       schema: {type: string}
       example: wait=20
     ResultsAfter:
       name: after
       in: query
-      description: >-
-        Item of the last line that the client has, to get only the lines after it.
+      description: The item number in the last line that the client has received. Only the lines after it are returned.
       schema: {type: integer, format: int32, minimum: 1, maximum: 100000}
     ResultsFailed:
       name: failed
       in: query
-      description: "true: only the items that failed."
+      description: Whether to return only the items that failed.
       schema: {type: boolean, default: false}
     ResultsFollow:
       name: follow
       in: query
-      description: "true: continue until the end, with an empty line now and then."
+      description: Whether to stream results until the batch has finished. Empty lines are sent periodically as keep-alives.
       schema: {type: boolean, default: false}
     StatusFilter:
       name: status
       in: query
-      description: Only jobs in one of these states. May be repeated, or have several values with commas.
+      description: Only jobs in one of these states. May be repeated or comma-separated.
       schema:
         type: array
         items:
@@ -2173,17 +2207,19 @@ components:
     RetriedFilter:
       name: retried
       in: query
-      description: Only jobs that have a retry, or only those that have none.
+      description: If true, only jobs that have been retried. If false, only jobs that have not.
       schema: {type: boolean}
     RetryingFilter:
       name: retrying
       in: query
-      description: Only jobs that wait for another attempt after a failed one, or only the others.
+      description: If true, only jobs that are waiting for another attempt after a failure. If false, only the other jobs.
       schema: {type: boolean}
     ErrorFilter:
       name: error
       in: query
-      description: Only jobs whose member error is exactly this line. A page may then be empty and still have a nextCursor.
+      description: >-
+        Only jobs whose error field equals this value. With this filter, a page may be empty and still have a
+        nextCursor.
       schema: {type: string, minLength: 1, maxLength: 255}
     AfterFilter:
       name: after
@@ -2193,12 +2229,12 @@ components:
     SubmittedAfter:
       name: submittedAfter
       in: query
-      description: Only later jobs.
+      description: Only jobs submitted after this time.
       schema: {type: string, format: date-time}
     SubmittedBefore:
       name: submittedBefore
       in: query
-      description: Only earlier jobs.
+      description: Only jobs submitted before this time.
       schema: {type: string, format: date-time}
     SubmitterFilter:
       name: submitter
@@ -2213,7 +2249,7 @@ components:
     ScheduleSubmitter:
       name: submitter
       in: query
-      description: The client whose schedule is meant, if it is not the caller. That needs the right admin.
+      description: The client that owns the schedule, if it is not the caller. Requires the admin right.
       schema: {type: string, minLength: 1, maxLength: 255}
     ScheduleName:
       name: name
@@ -2229,12 +2265,12 @@ components:
     WorkerFilter:
       name: worker
       in: query
-      description: "Only jobs whose latest attempt is at this peer: its id or its name."
+      description: Only jobs whose latest attempt is on this worker, given by its id or its name.
       schema: {type: string, minLength: 1}
 
   responses:
     BadRequest:
-      description: "The request is wrong: `invalid-request`, `malformed-json`, `invalid-job`, `invalid-batch`."
+      description: "The request is invalid: `invalid-request`, `malformed-json`, `invalid-job`, `invalid-batch`."
       content:
         application/problem+json:
           schema: {$ref: "#/components/schemas/Problem"}
@@ -2242,7 +2278,7 @@ components:
             type: /problems/invalid-request
             title: Invalid request
             status: 400
-            detail: A parameter or a header is wrong, or the request is malformed.
+            detail: A parameter or a header is invalid, or the request is malformed.
     Unauthenticated:
       description: "Key needed: `unauthenticated`."
       content:
@@ -2303,7 +2339,7 @@ components:
       description: "Idempotency key was used before: `idempotency-conflict`."
       headers:
         Location:
-          description: The address of the job that has the key.
+          description: The URL of the job that used the key.
           schema: {type: string}
       content:
         application/problem+json:
@@ -2322,7 +2358,7 @@ components:
             type: /problems/job-finished
             title: Job is finished
             status: 409
-            detail: The job already has its outcome, which is final.
+            detail: The job has already ended, and its outcome cannot be changed.
     WrongState:
       description: "The state of the job does not allow this: `wrong-state`."
       content:
@@ -2362,7 +2398,7 @@ components:
             type: /problems/no-result
             title: No result
             status: 409
-            detail: The job is not over, or it ended without a result.
+            detail: The job has not finished, or it did not succeed.
     MembersFixed:
       description: "Members cannot be changed here: `members-fixed`."
       content:
@@ -2382,7 +2418,7 @@ components:
             type: /problems/file-gone
             title: File is gone
             status: 410
-            detail: The job does not have this file any more. Submit the job again.
+            detail: The job no longer has this file. Submit the job again.
     ContentTooLarge:
       description: "Content too large: `content-too-large`."
       content:
@@ -2412,7 +2448,7 @@ components:
             type: /problems/unknown-file
             title: Unknown file
             status: 422
-            detail: This client has no such file here. Send its bytes.
+            detail: This client has no such file on this peer. Upload the file's content.
     QuotaExceeded:
       description: "Quota exceeded: `quota-exceeded`."
       content:
@@ -2422,16 +2458,16 @@ components:
             type: /problems/quota-exceeded
             title: Quota exceeded
             status: 429
-            detail: This client has too many unfinished jobs, or submits them too fast.
+            detail: This client has too many unfinished jobs, or is submitting them too fast.
     InternalError:
       description: "Internal error: `internal`, `data-damaged`."
       content:
         application/problem+json:
           schema: {$ref: "#/components/schemas/Problem"}
-          example: {type: /problems/internal, title: Internal error, status: 500, detail: An error of this peer.}
+          example: {type: /problems/internal, title: Internal error, status: 500, detail: An internal error occurred.}
     Unavailable:
       description: >-
-        The peer cannot answer now: `issuer-unreachable`, `overloaded`, `queue-full`, `storage-unavailable`,
+        The peer is temporarily unavailable: `issuer-unreachable`, `overloaded`, `queue-full`, `storage-unavailable`,
         `not-accepting`, `too-many-streams`.
       headers:
         Retry-After:
@@ -2446,10 +2482,10 @@ components:
             status: 503
             detail: The queue is full. Retry later, or add workers.
 
-  # The usual example of an answer is at its schema, and these show other states. Lists and secrets are shortened.
+  # Each schema has a typical example. The examples here show other job states. Lists and secrets are shortened.
   examples:
     AcceptedJob:
-      summary: A job that waits for a worker
+      summary: A job that is waiting for a worker
       value:
         {id: "01a2cf58-425f-72bb-a40b-1e45c6634f66", type: echo, status: QUEUED, result: null, failure: null,
         submittedAt: "2027-01-01T03:43:17.599Z", finishedAt: null,
@@ -2503,27 +2539,27 @@ components:
   schemas:
     Activity:
       type: object
-      description: What happened to the jobs of this requester in one minute.
+      description: This requester's job statistics for one minute.
       properties:
         minute:
           type: string
           format: date-time
-          description: Beginning of the minute.
+          description: Start of the minute.
         waiting:
           type: integer
           format: int32
-          description: Most jobs and items of batches that waited at once.
+          description: Peak number of waiting jobs and batch items.
         finished:
           type: integer
           format: int32
-          description: Jobs and items that ended, with any outcome.
+          description: Number of jobs and batch items that finished, with any outcome.
         started:
           type: integer
           format: int32
-          description: Single jobs that got their first worker.
+          description: Number of individual jobs that were assigned their first worker.
         waited:
           type: string
-          description: How long these had waited, together.
+          description: Total time that the started jobs had waited.
           pattern: ^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$
       required: [finished, minute, started, waited, waiting]
 
@@ -2537,27 +2573,28 @@ components:
 
     Attempt:
       type: object
-      description: One try at one worker.
+      description: One attempt to run a job on a worker.
       properties:
         number:
           type: integer
           format: int32
           description: >-
-            What the handler sees, counted from 1. An award that certainly never started, because it was declined or ended as
-            NOT_BEGUN, passes its number on to the next one.
+            The attempt number that the handler sees, starting at 1. If an award definitely never started, because it
+            was declined or ended as NOT_BEGUN, the next award reuses its number.
         award:
           type: integer
           format: int32
-          description: Its place among all awards of the job, counted from 1. Receipts name this number.
+          description: >-
+            The position of this award among all of the job's awards, starting at 1. Receipts refer to this number.
         contact:
           anyOf:
             - {$ref: "#/components/schemas/Contact"}
             - type: "null"
-          description: Null before the attempt has started, and after its end.
+          description: The state of contact with the worker. Null before the attempt starts and after it ends.
         silentSince:
           type: [string, "null"]
           format: date-time
-          description: When a worker that is SILENT or LOST was last heard.
+          description: When the last message from a SILENT or LOST worker was received.
         worker: {type: string}
         workerName:
           type: [string, "null"]
@@ -2565,11 +2602,11 @@ components:
         awardedAt:
           type: string
           format: date-time
-          description: When its bid was chosen.
+          description: When the worker's bid was chosen.
         startedAt:
           type: [string, "null"]
           format: date-time
-          description: When the worker accepted the job; or, if that is not known, when the attempt was given up.
+          description: When the worker accepted the job or, if that is unknown, when the attempt was abandoned.
         endedAt:
           type: [string, "null"]
           format: date-time
@@ -2581,39 +2618,44 @@ components:
                 [SUCCEEDED, DIAL_FAILED, DECLINED, CONNECTION_LOST, HEARTBEATS_MISSED, WORK_FAILED,
                 INVALID_RESULT, TIMED_OUT, HANDED_BACK, NOT_BEGUN, CANCELLED, EXPIRED]
             - type: "null"
-          description: Why it ended.
+          description: Why the attempt ended.
         detail:
           type: string
-          description: Details for people; may be empty.
+          description: Human-readable details; may be empty.
         progress:
           anyOf: [{$ref: "#/components/schemas/Progress"}, {type: "null"}]
           description: The latest progress report.
         stackTrace:
           type: [string, "null"]
-          description: The trace of what the handler has thrown, or null. Beyond 8 000 characters, its middle is left out.
+          description: >-
+            The stack trace of the handler's exception, or null. A trace longer than 8 000 characters is truncated in
+            the middle.
         codeVersion:
           type: [string, "null"]
-          description: The version of the code that ran it. Null before its end, and if the worker has named none.
+          description: >-
+            The version of the code that ran the attempt. Null until the attempt ends, or if the worker reported no
+            version.
       required: [award, awardedAt, codeVersion, contact, silentSince, detail, end, endedAt, number, progress, stackTrace, startedAt, worker, workerName]
 
     BatchSubmission:
       type: object
       additionalProperties: false
-      description: Items of one work type. The query has the options.
+      description: Items of one work type. The options are in the query string.
       properties:
         type:
           type: [string, "null"]
-          description: Work type; required unless the query has it.
+          description: Work type; required unless it is given in the query string.
           examples: [echo]
           pattern: ^[a-z0-9]([a-z0-9.-]{0,62}[a-z0-9])?$
         common:
           type: [object, "null"]
           description: >-
-            Members that each item has besides its own. The items must then be objects without these members. The stored
-            payload has them as its first line, and the media type application/x-ndjson;header=common.
+            Fields that are added to every item. The items must then be objects that do not have these fields. The
+            stored payload has the common fields as its first line, and the media type
+            application/x-ndjson;header=common.
         items:
           type: array
-          description: "Inputs of the work type: JSON values that fit its schema."
+          description: "Inputs of the work type: JSON values that match its schema."
           items: {}
           maxItems: 100000
           minItems: 1
@@ -2626,7 +2668,7 @@ components:
         attempt:
           type: integer
           format: int32
-          description: The attempt for which it was considered.
+          description: The number of the attempt for which the worker was considered.
         award:
           type: integer
           format: int32
@@ -2638,14 +2680,16 @@ components:
         score:
           type: number
           format: double
-          description: Seconds in which the result was expected from there; lower is better. 0 if no such run was known.
+          description: >-
+            Expected time in seconds until this worker delivers the result; lower is better. 0 if there was no estimate.
           example: 0.25
         verdict:
           type: string
           description: >-
-            CHOSEN: has the job, or delivered the result. FAILED: was chosen and failed. OUTBID: reserved a slot, but another
-            worker was preferred. NO_SLOT_RESERVED: had room, but its bid had expired or other jobs had used up its reserved
-            slots. BUSY: all its slots were taken. EXCLUDED: had failed lately, was at a rate limit, or may not run this job.
+            CHOSEN: has the job, or delivered the result. FAILED: was chosen and failed. OUTBID: reserved a slot, but
+            another worker was preferred. NO_SLOT_RESERVED: had free capacity, but its bid had expired or other jobs had
+            used up its reserved slots. BUSY: all its slots were in use. EXCLUDED: had failed recently, was
+            rate-limited, or may not run this job.
           x-extensible-enum: [CHOSEN, FAILED, OUTBID, NO_SLOT_RESERVED, BUSY, EXCLUDED]
         freeSlots:
           type: integer
@@ -2657,14 +2701,15 @@ components:
     Contact:
       type: string
       description: >-
-        How the requester stands with the worker of an open attempt. HEARD: all is well. SILENT: it has not been heard for two
-        leases, and the job still waits for it. LOST: any other worker may have the job now. RESULT_WAITING: it has finished,
-        and keeps the result until the requester's disk has room.
+        The state of the requester's contact with the worker of an open attempt. HEARD: the worker is responsive.
+        SILENT: no message has arrived for two lease periods, and the job is still waiting for the worker. LOST: the job
+        may now be reassigned to another worker. RESULT_WAITING: the worker has finished, and holds the result until the
+        requester has disk space for it.
       x-extensible-enum: [HEARD, SILENT, LOST, RESULT_WAITING]
 
     CallbackMessage:
       type: object
-      description: The body of a callback. It has no result; fetch that with your key.
+      description: The body of a callback. It does not include the result, which you must fetch with your key.
       properties:
         type:
           type: string
@@ -2692,31 +2737,31 @@ components:
       properties:
         secret:
           type: string
-          description: whsec_ and 32 bytes in Base64, as the libraries of Standard Webhooks expect it.
+          description: whsec_ followed by 32 bytes in Base64, as Standard Webhooks libraries expect.
       required: [secret]
       example: {secret: "whsec_…"}
 
     CallbackStatus:
       type: object
-      description: How far the delivery of a callback has come.
+      description: The delivery status of a callback.
       properties:
         state:
           type: string
           description: >-
-            PENDING: the job has not ended, or the receiver has not accepted the callback yet. DELIVERED: it has
-            answered with 2xx. GIVEN_UP: it has answered with 410, or 30 attempts have failed.
+            PENDING: the job has not finished, or the receiver has not accepted the callback yet. DELIVERED: the
+            receiver responded with 2xx. GIVEN_UP: the receiver responded with 410, or 30 attempts have failed.
           x-extensible-enum: [PENDING, DELIVERED, GIVEN_UP]
         attempts:
           type: integer
           format: int32
-          description: Requests that were begun, including one that is under way.
+          description: Number of delivery attempts, including one in progress.
         lastAttemptAt:
           type: [string, "null"]
           format: date-time
           description: When the latest request began; null before the first.
         lastError:
           type: [string, "null"]
-          description: Why the latest finished request failed, in a sentence; null once it is delivered.
+          description: Why the latest completed attempt failed; null once the callback is delivered.
           example: The receiver answered with status 503.
         nextAttemptAt:
           type: [string, "null"]
@@ -2742,14 +2787,14 @@ components:
           description: Whether this peer dialled.
         agent:
           type: string
-          description: Software of the other peer, as it states.
+          description: The agent string that the other peer reports.
       required: [address, agent, name, outbound, peerId]
 
     Children:
       type: object
-      description: The counts of a job's children, without its last step.
+      description: The counts of a job's children, excluding its last step.
       properties:
-        total: {type: integer, format: int32, description: "All children, also those that are no jobs yet."}
+        total: {type: integer, format: int32, description: "All children, including those whose jobs have not been created yet."}
         running: {type: integer, format: int32, description: The children that are running.}
         succeeded: {type: integer, format: int32, description: The children that have succeeded.}
         failed: {type: integer, format: int32, description: The children that have ended in any other way.}
@@ -2760,16 +2805,16 @@ components:
         codeVersions:
           type: object
           description: >-
-            For each work type, how many children have ended with each version of the code. This includes the last step, but
-            no grandchildren. At most 32 pairs of a type and a version are counted.
+            For each work type, the number of finished children per code version. This includes the last step, but not
+            grandchildren. At most 32 combinations of type and version are counted.
           additionalProperties: {type: object, additionalProperties: {type: integer, format: int32}}
           example: {stamp: {v1: 8, v2: 4}}
       required: [codeVersions, failed, lastStep, running, succeeded, total]
     Part:
       type: object
-      description: What tells a child from its siblings.
+      description: Identifies a child among its siblings.
       properties:
-        number: {type: integer, format: int32, description: "Its place in its parent's list, counted from 1. A last step comes after all others."}
+        number: {type: integer, format: int32, description: "The child's position in its parent's list, starting at 1. A last step comes after all other children."}
         files:
           type: array
           description: The names of the first five files of its payload. It is empty if the list of files is very long.
@@ -2795,28 +2840,28 @@ components:
       properties:
         code:
           type: string
-          description: For programs.
+          description: A machine-readable failure code.
           x-extensible-enum:
             [NO_WORKERS, ALL_REFUSED, ATTEMPTS_EXHAUSTED, DEADLINE_EXCEEDED, CANCELLED, INPUT_REJECTED, WORK_FAILED,
             UNREACHABLE, POSSIBLY_STARTED, WORKER_STOPPING, INTERNAL, THROTTLED, DEFERRED, DEFERRED_FOR_SPACE, DISK_FULL,
             PAYLOAD_UNREADABLE]
         detail:
           type: string
-          description: "For people: what happened and what to do."
+          description: A human-readable explanation of what happened and what to do.
         retryable:
           type: boolean
           description: >-
-            Whether the same request may succeed if it is submitted again. False if it would fail again, if the client
-            cancelled it, and if it may run only once and may have run.
+            Whether the job may succeed if it is submitted again. False if it would fail again, if the client cancelled
+            it, or if it is AT_MOST_ONCE and may already have run.
         job:
           type: string
           format: uuid
           description: >-
-            The child or last step, at any depth, whose failure has failed this parent. The detail then names that part and
-            its machine. Absent in lists, and for any other failure.
+            The child or last step, at any depth, whose failure caused this parent to fail. The detail then names that
+            descendant and its machine. Absent in lists, and for any other failure.
         stackTrace:
           type: string
-          description: The latest stack trace of that part from its last worker. Absent if there is none.
+          description: The latest stack trace of the failed descendant, from its last worker. Absent if there is none.
       required: [code, detail, retryable]
 
     Fault:
@@ -2825,7 +2870,7 @@ components:
       properties:
         pointer:
           type: string
-          description: JSON Pointer (RFC 6901) into the body; empty for the whole.
+          description: JSON Pointer (RFC 6901) into the body; empty for the entire body.
           example: /payload/url
         parameter:
           type: string
@@ -2835,7 +2880,7 @@ components:
           description: Name of the header field.
         detail:
           type: string
-          description: What is expected there.
+          description: What a valid value must look like.
       required: [detail]
 
     Finding:
@@ -2854,7 +2899,7 @@ components:
         findings: {type: array, items: {$ref: "#/components/schemas/Finding"}}
       required: [findings]
       example:
-        {findings: [{severity: WARNING, subject: "work type report", message: "Its jobs wait, and no machine offers it.",
+        {findings: [{severity: WARNING, subject: "work type report", message: "Jobs of this type are waiting, but no machine offers it.",
         advice: "Start a worker for it. If the name is misspelt, cancel its jobs.", waitingType: report}]}
 
     InvitationRequest:
@@ -2865,22 +2910,25 @@ components:
           type: [array, "null"]
           maxItems: 100
           items: {$ref: "#/components/schemas/WorkTypeName"}
-          description: The only work types whose jobs it gets.
+          description: The only work types that the machine may run.
         member:
           type: [boolean, "null"]
-          description: True for a full member, which may read and run every job. An application has none besides its instances.
+          description: >-
+            True for a full member, which may read and run every job. In an application's network, only its own
+            instances can be full members.
         children:
           type: [boolean, "null"]
           description: >-
-            Whether it may answer a job with children of its types. It can then make other machines run those types with
-            payloads of its choice, and read the results. False if it is left out, but a full member always may.
+            Whether the machine may return child jobs of its work types. It can then make other machines run those types
+            with payloads of its choice, and read the results. Default: false. A full member may always do so.
         pool:
           type: [string, "null"]
           maxLength: 64
           pattern: ^[a-z0-9]([a-z0-9.-]{0,62}[a-z0-9])?$
           description: >-
-            The name of a pool, which has the form of a work type. It needs types. The invitation then admits any number
-            of workers, until the pool is removed. The same request returns it again, with the current addresses.
+            The name of a pool, in the same format as a work type name. Requires types. The invitation then admits any
+            number of workers, until the pool is removed. Repeating the request returns the same invitation with the
+            current addresses.
 
     MemberRights:
       type: object
@@ -2890,29 +2938,31 @@ components:
           type: [array, "null"]
           maxItems: 100
           items: {$ref: "#/components/schemas/WorkTypeName"}
-          description: The only work types whose jobs it gets.
+          description: The only work types that the machine may run.
         member:
           type: [boolean, "null"]
-          description: True for a full member, which may read and run every job. An application has none besides its instances.
+          description: >-
+            True for a full member, which may read and run every job. In an application's network, only its own
+            instances can be full members.
         children:
           type: [boolean, "null"]
           description: >-
-            Whether it may answer a job with children of its types. It can then make other machines run those types with
-            payloads of its choice, and read the results. False if it is left out, but a full member always may.
+            Whether the machine may return child jobs of its work types. It can then make other machines run those types
+            with payloads of its choice, and read the results. Default: false. A full member may always do so.
 
     Invitation:
       type: object
-      description: A line that lets a machine join the network. Keep it as secret as a password.
+      description: An invitation with which a machine can join the network. Keep it as secret as a password.
       properties:
         line:
           type: string
-          description: The line.
+          description: The invitation, encoded as one line of text.
         singleUse:
           type: boolean
-          description: Whether the line works for one machine, for a day. False for a pool.
+          description: Whether the invitation admits only one machine, and expires after a day. False for a pool.
         warning:
           type: [string, "null"]
-          description: What to correct first; null if nothing is wrong.
+          description: A problem to fix before the invitation is used; null if there is none.
       required: [line, singleUse, warning]
       example: {line: "grapevine-…", singleUse: true, warning: null}
 
@@ -2925,14 +2975,14 @@ components:
         status:
           type: string
           description: >-
-            SCHEDULED: it waits in the store for its time, the end of a backoff, its concurrency key or another job.
-            QUEUED: it waits for a worker. SOLICITING: an offer is out for this very job, which needs
-            another attempt. DIALING: a worker was chosen. RUNNING: a worker has the job. The others are outcomes and
-            final.
+            SCHEDULED: the job is waiting in the store for its start time, the end of a backoff, its concurrency key or
+            another job. QUEUED: it is waiting for a worker. SOLICITING: it needs another attempt, and an offer was
+            published specifically for it. DIALING: a worker was chosen. RUNNING: a worker has the job. The other
+            statuses are final.
           x-extensible-enum: [SCHEDULED, QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]
         result:
           anyOf: [{$ref: "#/components/schemas/Result"}, {type: "null"}]
-          description: What the worker delivered; with SUCCEEDED.
+          description: The worker's result; only with SUCCEEDED.
         failure:
           anyOf: [{$ref: "#/components/schemas/Failure"}, {type: "null"}]
           description: Why the job did not succeed; only with an outcome other than SUCCEEDED.
@@ -2968,11 +3018,11 @@ components:
           description: Requirements on the worker; null for none.
         policy:
           anyOf: [{type: string, x-extensible-enum: [SOONEST, FAIR]}, {type: "null"}]
-          description: How to choose the worker; null for the policy of the requester.
+          description: How to choose the worker; null for the requester's default policy.
         priority: {anyOf: [{type: string, x-extensible-enum: [HIGH, NORMAL, LOW]}, {type: "null"}]}
         attemptTimeout:
           type: [string, "null"]
-          description: Time for one attempt; null for the time that the job has left.
+          description: Timeout for each attempt; null if an attempt may use all of the job's remaining time.
           example: PT10S
           pattern: ^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$
         workers:
@@ -2981,18 +3031,18 @@ components:
           items: {type: string}
         preferredWorker:
           type: [string, "null"]
-          description: The worker that gets it if it has a free slot.
+          description: The worker that gets the job if that worker has a free slot.
         readers:
           type: array
-          description: Further clients that may read and cancel it. Those of other peers end in @ and a peer id.
+          description: Additional clients that may read and cancel the job. Clients of other peers end in @ and a peer id.
           items: {type: string}
         runAt:
           type: [string, "null"]
           format: date-time
-          description: The job starts no earlier; null for at once.
+          description: The earliest start time; null if the job may start immediately.
         delay:
           type: [string, "null"]
-          description: The delay that was submitted, from which runAt follows.
+          description: The submitted delay, from which runAt was derived.
         backoff:
           anyOf: [{$ref: "#/components/schemas/Backoff"}, {type: "null"}]
         concurrencyKey: {type: [string, "null"]}
@@ -3013,22 +3063,25 @@ components:
         nextAttemptAt:
           type: [string, "null"]
           format: date-time
-          description: The end of the pause before the next attempt; null if there is none, or this peer does not know it.
+          description: >-
+            When the backoff before the next attempt ends; null if there is no backoff, or this peer does not know its
+            end.
         retrying:
           type: boolean
-          description: Whether an attempt has failed, and the job waits for the next one.
+          description: Whether an attempt has failed, and the job is waiting for the next one.
         error:
           type: [string, "null"]
-          description: The latest error, in one line of at most 255 characters; null if the job has had none, or has succeeded.
+          description: >-
+            The latest error, as one line of at most 255 characters; null if there was none, or the job has succeeded.
           example: "ValueError: the image has no pixels"
         retryOf:
           type: [string, "null"]
           format: uuid
-          description: The dead job that this one repeats.
+          description: The dead job of which this job is a retry.
         retriedBy:
           type: [string, "null"]
           format: uuid
-          description: The job that repeats this one.
+          description: The retry of this job.
         parent:
           type: [string, "null"]
           format: uuid
@@ -3039,24 +3092,27 @@ components:
         payloadFiles:
           type: array
           items: {type: string}
-          description: The names of the first files of the payload. Only a dead job that has files and no parent has this member.
+          description: The names of the payload's first files. Present only for a dead job that has files and no parent.
         children:
-          description: Null unless the job has children, which a batch has once it has started. The filter parent of listJobs lists them.
+          description: >-
+            Null unless the job has children. A batch has children once it has started. To list them, use the parent
+            filter of listJobs.
           anyOf:
             - {$ref: "#/components/schemas/Children"}
             - type: "null"
         queuedFor:
           type: [string, "null"]
-          description: Time from runAt, or else from the submission, to the first award; null before.
+          description: Time from runAt, or else from the submission, to the first award; null until then.
           example: PT0.002S
           pattern: ^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$
         waitsFor:
           type: [string, "null"]
           description: >-
-            What a job without a worker waits for, in a sentence: its time, a backoff, its concurrency key, other jobs, a
-            worker, or the end of a pause of its work type. Unless the job is SCHEDULED, it is null at a requester that
-            does not run the job, and lists have it only for retrying jobs. A RUNNING job has it, and no progress, while the
-            contact of its attempt is not HEARD.
+            A human-readable sentence that says what the job is waiting for: its start time, a backoff, its concurrency
+            key, other jobs, a worker, or a paused queue. Unless the job is SCHEDULED, only the requester that runs the
+            job reports it, and lists include it only for retrying jobs. A RUNNING job has it instead of progress while
+            its attempt's contact is not HEARD.
+          example: gpu-box is busy until about 14:05 CET. 3 such jobs are waiting.
         waitCause:
           anyOf:
             - type: string
@@ -3065,11 +3121,13 @@ components:
                 MISMATCH, OTHER_WORKER, QUARANTINE, THROTTLED, PAUSED, RATE_LIMIT, REQUESTER_FULL, DISK_FULL, RETAINED_RESULTS,
                 OLDER_SPLIT_JOB, STORE, BUCKET, SLOT]
             - type: "null"
-          description: The cause of that wait, for programs. It is null exactly when waitsFor is, whose wording may change.
-          example: gpu-box is busy until about 14:05 CET. 3 such jobs wait.
+          description: >-
+            A machine-readable code for waitsFor, whose wording may change. It is null exactly when waitsFor is null.
         progress:
           anyOf: [{$ref: "#/components/schemas/Progress"}, {type: "null"}]
-          description: Progress of the latest attempt, or of an unfinished parent, which stays below 100 percent. Otherwise null.
+          description: >-
+            Progress of the latest attempt, or of an unfinished parent; otherwise null. A parent stays below 100 percent
+            until it finishes.
         attempts:
           type: array
           description: Attempts in the order of their start.
@@ -3080,7 +3138,9 @@ components:
           items: {$ref: "#/components/schemas/Bid"}
         refusals:
           type: array
-          description: Workers that know the type and do not take a job that waits, or did not take one that none did.
+          description: >-
+            Workers that know the work type but have refused the job. Listed while the job is waiting, or if it ended
+            because no worker accepted it.
           items: {$ref: "#/components/schemas/Refusal"}
         callback:
           type: [string, "null"]
@@ -3088,12 +3148,12 @@ components:
         callbackStatus:
           anyOf: [{$ref: "#/components/schemas/CallbackStatus"}, {type: "null"}]
           description: Null without a callback, and in lists.
-        duplicate: {type: boolean, description: "True in the answer to a submission that has created nothing, because its uniqueKey or Idempotency-Key was known. Otherwise absent."}
+        duplicate: {type: boolean, description: "True if the submission returned an existing job, because its uniqueKey or Idempotency-Key was already in use. Otherwise absent."}
         outcomeOnly:
           type: boolean
           description: >-
-            True if the job is that of another client, or its requester cannot be reached. Then the answer has only what
-            the broadcast outcome says; everything else is null or empty.
+            True if the job belongs to another client, or is not in this peer's store. The response then contains
+            only the data of the broadcast outcome; all other fields are null or empty.
       required:
         [after, attemptTimeout, attempts, backoff, bids, callback, callbackStatus, children, concurrencyKey, concurrencyLimit,
         delivery, error, failure, finishedAt, preferredWorker, id, labels, maxAttempts, nextAttemptAt, outcomeOnly, parent,
@@ -3119,25 +3179,23 @@ components:
 
     JobEvent:
       type: object
-      description: Something that happened to a job. Its kind decides which optional members it has.
+      description: An event in a job's history. Its kind determines which optional fields it has.
       properties:
         sequence:
           type: integer
           format: int32
-          description: Counts from 1; the id in the event stream.
+          description: The sequence number, starting at 1. It is also the id in the event stream.
         kind:
           type: string
           description: >-
-            OFFER_ANNOUNCED (step 1): the requester asked for slots. BID_RECEIVED, BID_REFUSED (2): a worker's answer, as
-            far as it had come when a worker was chosen. AWARDED (3): the chosen worker is dialled. ATTEMPT_STARTED (3): it
-            confirmed, or may have begun. PAYLOAD_SENT (4). FAILED_OVER (5): a further attempt follows.
-            RESULT_ACKNOWLEDGED, OUTCOME_BROADCAST (6): sent to the worker and to all peers when the outcome is stored;
-            neither is confirmed.
-            RELEASED: a requester has claimed a job that was SCHEDULED, or that was last with another requester.
-            DEFERRED: the job is SCHEDULED again, for a backoff.
-            CONTACT_CHANGED: the worker has fallen silent, was lost, is heard again, or has to keep its result.
-            FANNED_OUT: the job has a list of children, and waits for them.
-            CONCLUDED is always the last event.
+            OFFER_ANNOUNCED (step 1): the requester asked for slots. BID_RECEIVED, BID_REFUSED (2): a worker's reply
+            that had arrived by the time a worker was chosen. AWARDED (3): the chosen worker is dialled. ATTEMPT_STARTED
+            (3): the worker confirmed the award, or may have started. PAYLOAD_SENT (4). FAILED_OVER (5): another attempt
+            follows. RESULT_ACKNOWLEDGED, OUTCOME_BROADCAST (6): sent to the worker and to all peers when the outcome is
+            stored; delivery is not confirmed. RELEASED: a requester has claimed a job that was SCHEDULED, or that
+            another requester had before. DEFERRED: the job is SCHEDULED again, for a backoff. CONTACT_CHANGED: the
+            worker has become silent, was lost, is responsive again, or has to hold its result. FANNED_OUT: the job has
+            a list of children, and is waiting for them. CONCLUDED is always the last event.
           x-extensible-enum:
             [SUBMITTED, RELEASED, DEFERRED, RESUMED, OFFER_ANNOUNCED, BID_RECEIVED, BID_REFUSED, AWARDED, ATTEMPT_STARTED,
             PAYLOAD_SENT, PROGRESS_REPORTED, CONTACT_CHANGED, ATTEMPT_ENDED, FAILED_OVER, FANNED_OUT, RESULT_ACKNOWLEDGED,
@@ -3147,25 +3205,29 @@ components:
           format: int32
           minimum: 1
           maximum: 6
-          description: The step of the protocol, as masa-oracle issue 507 numbers them; absent if it belongs to none.
+          description: The protocol step, as numbered in masa-oracle issue 507; absent if the event is not part of a step.
         at:
           type: string
           format: date-time
           description: >-
-            By the requester's clock. Offers and bids are listed before the award that considered them, so their times
-            may lie before those of earlier events. PAYLOAD_SENT has the time of the worker's confirmation; a payload of
-            at most 64 KiB may have left before it.
+            The time by the requester's clock. Offers and bids are listed just before the award that considered them, so
+            their times may be earlier than those of preceding events. PAYLOAD_SENT has the time of the worker's
+            confirmation; a payload of at most 64 KiB may have been sent before that.
         offer:
           type: integer
           format: int64
-          description: The id of the offer that was published or answered. Of an award, the offer that won its slot.
+          description: >-
+            The id of the offer that was published or answered. For AWARDED, the offer through which the slot was
+            reserved.
         earlier:
           type: boolean
-          description: Whether this offer or answer is older than the job, and was made for jobs before it.
+          description: Whether this offer or reply predates the job, because it was made for earlier jobs.
         recipients:
           type: integer
           format: int32
-          description: Peers that got the offer; 0 if none could be reached yet. Absent if a bid came before this was known.
+          description: >-
+            Number of peers that received the offer; 0 if none could be reached yet. Absent if a bid arrived before this
+            was known.
         slots:
           type: integer
           format: int32
@@ -3173,37 +3235,37 @@ components:
         until:
           type: string
           format: date-time
-          description: Of DEFERRED, when the job is due again.
+          description: For DEFERRED, when the job is due again.
         choice:
           type: string
           description: >-
-            Of an award, why this worker was chosen among the eligible ones. PREFERRED: it is the job's preferredWorker.
-            ONLY_AVAILABLE: no other was known to have room. SOONEST: its result was expected first, where a missed soft
-            requirement counts like being slower. LEAST_LOADED: several were equally soon, and none of them was less
-            loaded. LEAST_WORK: it had done the least work, under the policy FAIR. SHORTEST_QUEUE: it was busy, but was
-            expected to finish first among those that could hold the job.
+            For AWARDED, why this worker was chosen among the eligible ones. PREFERRED: it is the job's preferredWorker.
+            ONLY_AVAILABLE: no other worker was known to have a free slot. SOONEST: its result was expected first, with
+            a time penalty for each unmet soft requirement. LEAST_LOADED: several workers were expected to finish at the
+            same time, and it had the lowest load. LEAST_WORK: it had done the least work, under the FAIR policy.
+            SHORTEST_QUEUE: it was busy, but was expected to finish first among the workers that could hold the job.
           x-extensible-enum: [PREFERRED, ONLY_AVAILABLE, SOONEST, LEAST_LOADED, LEAST_WORK, SHORTEST_QUEUE]
         reusedSlot:
           type: boolean
-          description: Whether an earlier attempt has run in the slot since the bid that won it.
+          description: Whether an earlier attempt has already run in this slot since the bid reserved it.
         confirmed:
           type: boolean
-          description: False if the worker never confirmed the award, but may have begun.
+          description: False if the worker never confirmed the award, but may have started the job.
         previousWorker:
           type: string
-          description: Of a fail-over, the worker of the attempt before. It equals worker if the same one tries again.
+          description: For FAILED_OVER, the worker of the previous attempt. It equals worker if the same worker tries again.
         previousWorkerName:
           type: string
           description: Name of that worker.
         worker:
           type: string
-          description: The worker that answered, has the attempt, or delivered.
+          description: The worker that replied, runs the attempt, or delivered the result.
         workerName:
           type: string
           description: Name of that worker.
         reason:
           type: string
-          description: Of a refusal.
+          description: For BID_REFUSED, why the worker refused.
           x-extensible-enum: [BUSY, NOT_ALLOWED, SHUTTING_DOWN, UNSUITABLE, UNAVAILABLE]
         attempt:
           type: integer
@@ -3217,19 +3279,19 @@ components:
         heardAt:
           type: string
           format: date-time
-          description: Of CONTACT_CHANGED, when the worker was last heard.
+          description: For CONTACT_CHANGED, when the worker's last message was received.
         progress:
           $ref: "#/components/schemas/Progress"
-          description: Of the attempt.
+          description: The attempt's progress.
         end:
           type: string
-          description: Why the attempt ended. Of a fail-over, why the attempt before it did.
+          description: Why the attempt ended. For FAILED_OVER, why the previous attempt ended.
           x-extensible-enum:
             [SUCCEEDED, DIAL_FAILED, DECLINED, CONNECTION_LOST, HEARTBEATS_MISSED, WORK_FAILED,
             INVALID_RESULT, TIMED_OUT, HANDED_BACK, NOT_BEGUN, CANCELLED, EXPIRED]
         detail:
           type: string
-          description: For people.
+          description: Human-readable details.
         requester:
           type: string
           description: The peer that has the job.
@@ -3242,12 +3304,12 @@ components:
           x-extensible-enum: [SCHEDULED, QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]
         failure:
           $ref: "#/components/schemas/Failure"
-          description: Why there is no result. Of an attempt, only if no other worker tries.
+          description: Why there is no result. For ATTEMPT_ENDED, present only if the job is not retried on another worker.
       required: [at, kind, sequence]
 
     JobIds:
       type: object
-      description: The jobs to look at.
+      description: The ids of the jobs to check.
       properties:
         ids: {type: array, maxItems: 1000, items: {type: string, format: uuid}}
       required: [ids]
@@ -3319,10 +3381,10 @@ components:
             properties:
               id: {type: string, format: uuid, description: "The id of the job."}
               type: {type: string, description: "Its work type."}
-              duplicate: {type: boolean, description: "True in the answer to a submission that has created nothing, because its uniqueKey or Idempotency-Key was known. Otherwise absent."}
+              duplicate: {type: boolean, description: "True if the submission returned an existing job, because its uniqueKey or Idempotency-Key was already in use. Otherwise absent."}
               status:
                 type: string
-                description: QUEUED or SCHEDULED for a new job; the present status if the call is a repetition.
+                description: QUEUED or SCHEDULED for a new job; the current status if the request is a duplicate.
                 x-extensible-enum: [SCHEDULED, QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]
             required: [id, type, status]
       required: [items]
@@ -3334,9 +3396,9 @@ components:
       type: object
       additionalProperties: false
       description: >-
-        A job to run. Null and an empty list mean the same as leaving the member out. A job as GET shows it can be sent
-        again once it has a payload: members that only answers have, such as id and status, are ignored. All other
-        unknown members are refused.
+        A job to run. Null and an empty list are the same as omitting the field. A job returned by GET can be
+        resubmitted after adding a payload: response-only fields, such as id and status, are ignored. All other unknown
+        fields are rejected.
       properties:
         type:
           type: string
@@ -3345,13 +3407,13 @@ components:
           pattern: ^[a-z0-9]([a-z0-9.-]{0,62}[a-z0-9])?$
         payload:
           description: >-
-            Input of the work type: any JSON value that fits its schema. The worker gets it byte for byte as it was
-            sent.
+            Input of the work type: any JSON value that matches its schema. The worker receives it byte for byte as it
+            was sent.
         timeout:
           type: [string, "null"]
           description: >-
-            Time for the whole job, from when it first becomes due to its outcome. Default: the limit of the peer,
-            usually a year.
+            Timeout for the entire job, measured from when it first becomes due. Default: the peer's limit, usually a
+            year.
           examples: [30s, PT30S]
           pattern: ^(?=.*[1-9])(P([0-9]{1,9}D)?(T(?=[0-9])([0-9]{1,9}H)?([0-9]{1,9}M)?([0-9]{1,9}([.][0-9]{1,9})?S)?)?|[0-9]{1,9}(ms|s|m|h|d))$
         labels:
@@ -3361,14 +3423,14 @@ components:
             type: string
             pattern: ^[^\x00]{0,255}$
           description: >-
-            Names and values by which lists can be filtered: at most 32, names of 1 to 63 characters without =, values
-            of at most 255.
+            Name-value pairs by which job lists can be filtered. At most 32 labels, with names of 1 to 63 characters
+            without =, and values of at most 255 characters.
           examples: [{team: search}]
           maxProperties: 32
         maxAttempts:
           type: [integer, "null"]
           format: int32
-          description: "How often the job may be started. Default: 3, or the peer's limit if that is lower."
+          description: "Maximum number of attempts. Default: 3, or the peer's limit if that is lower."
           examples: [3]
           maximum: 2147483647
           minimum: 1
@@ -3386,21 +3448,21 @@ components:
         policy:
           anyOf: [{type: string, enum: [SOONEST, FAIR]}, {type: "null"}]
           description: >-
-            How to choose among the workers that bid. SOONEST: the one that is expected to deliver first. FAIR: the one
-            that has done the least work. Default: that of the peer.
+            How to choose among the workers that bid. SOONEST: the worker that is expected to deliver first. FAIR: the
+            worker that has done the least work. Default: the peer's policy.
         priority:
           anyOf:
             - type: string
               enum: [HIGH, NORMAL, LOW]
             - type: "null"
           description: >-
-            Priority in the queue of the store. While jobs of all priorities wait, six of ten that start are HIGH, three
-            NORMAL and one LOW. Default: NORMAL.
+            Priority in the store's queue. While jobs of all priorities are waiting, six of every ten jobs that start
+            are HIGH, three are NORMAL and one is LOW. Default: NORMAL.
         attemptTimeout:
           type: [string, "null"]
           description: >-
-            Time for one attempt; then another worker gets the job. Default: ten minutes for a job without a timeout;
-            otherwise the time that the job has left.
+            Timeout for each attempt, after which another worker gets the job. Default: ten minutes for a job without a
+            timeout; otherwise the job's remaining time.
           examples: [10s, PT10S]
           pattern: ^(?=.*[1-9])(P([0-9]{1,9}D)?(T(?=[0-9])([0-9]{1,9}H)?([0-9]{1,9}M)?([0-9]{1,9}([.][0-9]{1,9})?S)?)?|[0-9]{1,9}(ms|s|m|h|d))$
         workers:
@@ -3410,11 +3472,13 @@ components:
           maxItems: 64
         preferredWorker:
           anyOf: [{$ref: "#/components/schemas/PeerId"}, {type: "null"}]
-          description: "Gets the job if it has a free slot, even if others are faster. Default: none."
+          description: >-
+            The worker that gets the job whenever it has a free slot, even if other workers are faster. Default: none.
         readers:
           type: [array, "null"]
           description: >-
-            Further clients that may read and cancel the job: the name of a key of this peer, or oidc: and a subject.
+            Additional clients that may read and cancel the job. Each is the name of one of this peer's keys, or oidc:
+            followed by a token subject.
           examples: [[alice]]
           items:
             type: string
@@ -3434,48 +3498,51 @@ components:
             The job is SCHEDULED until this time, at most ten years ahead. A time in the past means now.
         delay:
           anyOf: [{$ref: "#/components/schemas/Delay"}, {type: "null"}]
-          description: The same as runAt, counted from now. A job can have only one of the two.
+          description: Like runAt, but relative to now. A job cannot have both.
         backoff:
           anyOf: [{$ref: "#/components/schemas/Backoff"}, {type: "null"}]
-          description: "Default: short pauses, and none before another worker takes over."
+          description: "The delays between attempts. Default: short delays, and none before another worker takes over."
         concurrencyKey:
           type: [string, "null"]
           description: >-
-            At most concurrencyLimit jobs of this client and key are released at once, in the order of submission among
-            those that are due. A job keeps its key during a backoff.
+            At most concurrencyLimit of this client's jobs with this key are active concurrently. Due jobs acquire the
+            key in submission order. A job holds its key during a backoff.
           examples: [customer-17]
           pattern: ^[^\x00]{1,255}$
         concurrencyLimit:
           type: [integer, "null"]
           format: int32
-          description: "It needs a concurrencyKey. Default: 1."
+          description: >-
+            Maximum number of concurrently active jobs with the same concurrencyKey, which is then required. Default: 1.
           maximum: 1000
           minimum: 1
         after:
           type: [array, "null"]
           description: >-
-            Jobs and batches of this client, in this store, that must succeed before the job starts. If one of them ends
-            otherwise, the job is cancelled.
+            Jobs and batches of this client, in this store, that must succeed before the job starts. If one of them
+            finishes without success, the job is cancelled.
           items: {type: string, format: uuid}
           maxItems: 100
         afterAny:
           type: [array, "null"]
-          description: Like after, but the job starts when these have ended, with whatever outcome.
+          description: Like after, but the job starts once these jobs have finished, with any outcome.
           items: {type: string, format: uuid}
           maxItems: 100
         uniqueKey:
           type: [string, "null"]
           description: >-
-            While a job of this client, type and key has not started, a further submission creates nothing and returns
-            that job, with its payload and its due time. It cannot be combined with after, afterAny or payloadFrom.
+            Deduplicates waiting jobs. While a job with the same client, type and key has not started, another
+            submission creates nothing and returns that job, whose payload and due time are unchanged. It cannot be
+            combined with after, afterAny or payloadFrom.
           minLength: 1
           maxLength: 255
         payloadFrom:
           type: [string, "null"]
           format: uuid
           description: >-
-            In place of payload: one of your own jobs, whose result becomes the payload once it has succeeded. A job needs
-            exactly one of the two. It cannot be used for a type whose payload has requirements or secrets.
+            An alternative to payload: the id of one of your own jobs, whose result becomes the payload once that job
+            has succeeded. A job needs exactly one of payload and payloadFrom. It cannot be used for a type whose
+            payload has requirements or secrets.
       required: [type]
       if: {required: [payloadFrom]}
       else: {required: [payload]}
@@ -3483,24 +3550,24 @@ components:
     Backoff:
       type: object
       additionalProperties: false
-      description: The pause before each further attempt. It doubles each time, and jitter adds up to a tenth.
+      description: The delay between attempts. It doubles after each attempt, and jitter adds up to 10 percent.
       properties:
         initial:
           $ref: "#/components/schemas/TimeLimit"
-          description: The pause after the first attempt.
+          description: The delay after the first attempt.
         max:
           anyOf: [{$ref: "#/components/schemas/TimeLimit"}, {type: "null"}]
-          description: "The longest pause. Default: 6 hours, or initial if that is longer."
+          description: "The maximum delay. Default: 6 hours, or initial if that is longer."
       required: [initial]
 
     Delay:
       type: string
-      description: A time that may be zero, such as 0s, 30s, 5m, 2h, 3d or PT30S.
+      description: A duration that may be zero, such as 0s, 30s, 5m, 2h, 3d or PT30S.
       pattern: ^(?=.*[0-9])(P([0-9]{1,9}D)?(T(?=[0-9])([0-9]{1,9}H)?([0-9]{1,9}M)?([0-9]{1,9}([.][0-9]{1,9})?S)?)?|[0-9]{1,9}(ms|s|m|h|d))$
 
     JobChanges:
       type: object
-      description: What a call with a filter has done.
+      description: The result of a bulk retry, cancellation or deletion.
       properties:
         items:
           type: array
@@ -3508,7 +3575,7 @@ components:
           items: {$ref: "#/components/schemas/Job"}
         skipped:
           type: array
-          description: The matching jobs that were left as they are.
+          description: The matching jobs that were not changed.
           items:
             type: object
             properties:
@@ -3517,7 +3584,7 @@ components:
             required: [detail, id]
         nextCursor:
           type: [string, "null"]
-          description: The cursor that continues with further jobs; null if there are none.
+          description: The cursor for the next page of matching jobs; null if there are no more.
       required: [items, nextCursor, skipped]
       example:
         {items: [{id: "01a2cf58-48ed-7562-a40b-1e4093c69b33", type: report, status: CANCELLED, result: null,
@@ -3541,18 +3608,20 @@ components:
         zone: {type: [string, "null"], example: Europe/Berlin}
         job:
           anyOf: [{$ref: "#/components/schemas/JobSubmission"}, {type: "null"}]
-          description: With its defaults filled in, and with *** for secrets. Like cron and zone, it is null if the schedule is damaged.
+          description: >-
+            The job to submit, with defaults filled in and secrets masked as ***. Like cron and zone, it is null if the
+            stored schedule is corrupt.
         submitter:
           type: string
           description: Name of the client that owns the schedule and its jobs.
         nextRunAt:
           type: [string, "null"]
           format: date-time
-          description: The next tick; null while it is paused or stopped.
+          description: The next tick; null while the schedule is paused or stopped.
         lastJob:
           type: [string, "null"]
           format: uuid
-          description: The latest job that it has made; null before the first.
+          description: The latest job that the schedule has submitted; null before the first.
         lastJobStatus:
           anyOf:
             - type: string
@@ -3562,8 +3631,10 @@ components:
         paused: {type: boolean}
         stopped:
           type: [string, "null"]
-          description: Why it makes no jobs until someone acts, for example because its key was revoked; otherwise null.
-        skippedTurns: {type: integer, format: int64, description: How many ticks outside a pause have made no job.}
+          description: >-
+            Why the schedule has stopped and needs manual intervention, for example because its key was revoked;
+            otherwise null.
+        skippedTurns: {type: integer, format: int64, description: Number of ticks that were skipped while the schedule was not paused.}
         lastSkippedAt: {type: [string, "null"], format: date-time}
         lastSkipReason: {type: [string, "null"]}
       required:
@@ -3599,8 +3670,8 @@ components:
       type: object
       additionalProperties: false
       description: >-
-        A schedule to store. Null means the same as leaving the member out.
-        Members that only answers have are ignored, and other unknown ones are refused.
+        A schedule to store. Null is the same as omitting the field. Response-only fields are ignored, and other unknown
+        fields are rejected.
       properties:
         cron:
           type: string
@@ -3613,10 +3684,14 @@ components:
           examples: [Europe/Berlin]
         job:
           $ref: "#/components/schemas/JobSubmission"
-          description: Without runAt, delay, after, afterAny, payloadFrom and uniqueKey, and with a payload of at most 128 KB.
+          description: >-
+            The job to submit. It must not have runAt, delay, after, afterAny, payloadFrom or uniqueKey, and its payload
+            may be at most 128 KB.
         paused:
           type: [boolean, "null"]
-          description: Whether it makes no jobs. If this is left out, it stays as it is. Unless it is the only member, cron and job are required.
+          description: >-
+            Whether the schedule is paused. If omitted, the current state is kept. Unless paused is the only field, cron
+            and job are required.
       dependentRequired: {cron: [job], job: [cron]}
 
     Queue:
@@ -3625,10 +3700,10 @@ components:
       properties:
         type: {type: string, example: report}
         waiting: {type: integer, format: int64, description: The jobs that are due and have no worker.}
-        scheduled: {type: integer, format: int64, description: "The jobs that wait for their time, their key or other jobs."}
+        scheduled: {type: integer, format: int64, description: "The jobs that are waiting for their start time, their concurrency key or other jobs."}
         running: {type: integer, format: int64}
         dead: {type: integer, format: int64, description: "The jobs that are FAILED, EXPIRED or REFUSED, and have no retry."}
-        oldestWaitingFor: {type: [string, "null"], description: The age of the oldest waiting job; null if none waits., example: PT4M}
+        oldestWaitingFor: {type: [string, "null"], description: The age of the oldest waiting job; null if no job is waiting., example: PT4M}
         workers: {type: integer, format: int64, description: The number of machines that offer the type.}
         paused: {type: boolean}
         rateLimit:
@@ -3644,8 +3719,8 @@ components:
       type: object
       additionalProperties: false
       description: >-
-        The options for new jobs of this type that do not name their own, within the limits of the peer. A change replaces
-        all three, so an empty object removes them. A schedule keeps those that it was made with.
+        Default options for new jobs of this type, subject to the peer's limits. An update replaces all three options,
+        so an empty object removes them. A schedule keeps the defaults that applied when it was created.
       properties:
         attemptTimeout:
           anyOf: [{$ref: "#/components/schemas/TimeLimit"}, {type: "null"}]
@@ -3686,14 +3761,16 @@ components:
           items: {type: integer, format: int64}
         medianRunTime:
           type: [string, "null"]
-          description: The median of the hour's latest 200 successes in the ledger, of any requester; null if there are none.
+          description: >-
+            The median run time of the last 200 successful jobs of the past hour, from the ledger and across all
+            requesters; null if there are none.
           example: PT0.7S
         p95RunTime: {type: [string, "null"], description: The 95th percentile of the same run times., example: PT2S}
       required: [failed, medianRunTime, p95RunTime, succeeded, type]
 
     QueueActivityPage:
       type: object
-      description: The 100 queues in which most jobs have ended, the busiest first.
+      description: The 100 queues with the most finished jobs, busiest first.
       properties:
         items: {type: array, items: {$ref: "#/components/schemas/QueueActivity"}}
       required: [items]
@@ -3705,16 +3782,16 @@ components:
       type: object
       additionalProperties: false
       description: >-
-        New rules for a queue. Null means the same as leaving the member out, except for rateLimit.
-        Members that only answers have are ignored, and other unknown ones are refused.
+        New rules for a queue. Null is the same as omitting the field, except for rateLimit. Response-only fields are
+        ignored, and other unknown fields are rejected.
       properties:
         defaults:
           anyOf: [{$ref: "#/components/schemas/QueueDefaults"}, {type: "null"}]
         paused:
           type: [boolean, "null"]
           description: >-
-            A paused queue accepts jobs and starts none. Waiting jobs do not expire, and their
-            timeouts count anew from the end of the pause.
+            A paused queue accepts jobs but does not start them. Waiting jobs do not expire, and their timeouts restart
+            when the queue is resumed.
         rateLimit:
           anyOf: [{$ref: "#/components/schemas/RateLimit"}, {type: "null"}]
           description: Null removes the limit.
@@ -3724,13 +3801,15 @@ components:
           minimum: 0
           maximum: 1000000
           description: >-
-            What a worker earns for each job, or item of a batch, that succeeds. A change applies within about a second.
-            It is a record, and no payment.
+            What a worker earns for each job or batch item that succeeds. A change applies within about a second.
+            Rewards are only recorded; Grapevine makes no payments.
 
     RateLimit:
       type: object
       additionalProperties: false
-      description: At most so many attempts and items of batches are awarded in any period of this length. Each starts a moment later.
+      description: >-
+        Limits the number of attempts and batch items that are awarded in any period of length per to the value of jobs.
+        The work starts shortly after its award.
       properties:
         jobs: {type: integer, format: int32, minimum: 1, maximum: 1000000000}
         per: {$ref: "#/components/schemas/TimeLimit", description: A duration from 0.1 seconds to 366 days., examples: [1m]}
@@ -3756,15 +3835,15 @@ components:
         slots:
           type: integer
           format: int32
-          description: Most attempts that run at once.
+          description: Maximum number of concurrent attempts.
         cpu:
           type: number
           format: double
-          description: Share of the processors in use, 0 to 1.
+          description: CPU utilization, from 0 to 1.
         memory:
           type: number
           format: double
-          description: Share of the memory in use, 0 to 1.
+          description: Memory utilization, from 0 to 1.
       required: [cpu, memory, reserved, running, slots]
 
     Member:
@@ -3777,34 +3856,38 @@ components:
           description: Name of the peer; null if unknown.
         self:
           type: boolean
-          description: Whether it is the peer that answers.
+          description: Whether this is the responding peer.
         administrator:
           type: boolean
           description: Whether it can invite and remove machines.
         invitedBy:
           type: [string, "null"]
-          description: Peer id of the administrator that made it a member; null for the first machine, and without a list.
+          description: >-
+            Peer id of the administrator that admitted this member; null for the first machine, and if the network has
+            no member list.
         connected:
           type: boolean
-          description: Whether it is connected with the peer that answers.
+          description: Whether the member is connected to the responding peer.
         lastSeen:
           type: [string, "null"]
           format: date-time
-          description: Time of its last announcement, also before a restart; null for this peer, and if none came.
+          description: >-
+            Time of the member's last announcement, which is remembered across restarts; null for this peer, or if none
+            was received.
         pausedUntil:
           type: [string, "null"]
           format: date-time
-          description: When the pause ends that it has announced; null if it is not paused, or is off.
+          description: When the member's announced pause ends; null if it is not paused, or is offline.
         version:
           type: [string, "null"]
-          description: Its version of Grapevine; null if it is neither connected nor was heard lately.
+          description: The member's Grapevine version; null if it is not connected and has not announced itself recently.
         types:
           type: [array, "null"]
           items: {type: string}
-          description: The only work types that it may do; null for a full member.
+          description: The only work types that the member may run; null for a full member.
         children:
           type: boolean
-          description: Whether it may answer a job with children; always true for a full member.
+          description: Whether the member may return child jobs as a job's result; always true for a full member.
         pool:
           type: [string, "null"]
           description: The name of its pool; null if it has none.
@@ -3812,7 +3895,7 @@ components:
 
     Pool:
       type: object
-      description: Workers that share one invitation. They are listed as members until ten minutes after they have gone.
+      description: Workers that share one invitation. They remain listed as members for ten minutes after they disconnect.
       properties:
         peerId:
           type: string
@@ -3821,26 +3904,26 @@ components:
         types:
           type: array
           items: {type: string}
-          description: The only work types that its machines may do.
+          description: The only work types that the pool's machines may run.
         children:
           type: boolean
-          description: Whether its machines may answer a job with children.
+          description: Whether the pool's machines may return child jobs as a job's result.
         invitedBy:
           type: string
-          description: Peer id of the administrator that made it, or last set its types.
+          description: Peer id of the administrator that created the pool, or last set its types.
       required: [children, invitedBy, name, peerId, types]
 
     Pause:
       type: object
-      description: A time in which this machine takes no work.
+      description: A period during which this machine accepts no jobs.
       properties:
         until:
           type: string
           format: date-time
-          description: When it ends.
+          description: When the pause ends.
         running:
           type: integer
-          description: The jobs that ran here when it began.
+          description: Number of jobs that were running on this machine when the pause started.
       required: [running, until]
       example: {until: "2027-01-01T04:43:23.507Z", running: 0}
 
@@ -3904,12 +3987,13 @@ components:
         conflicting:
           type: boolean
           description: >-
-            Whether the requester stated another outcome of this job before. Then it is not counted in totals.
+            Whether the requester has previously broadcast a different outcome for this job. If so, this outcome is not
+            counted in totals.
         jobId: {type: string, format: uuid}
         type: {type: string, example: echo}
         status:
           type: string
-          description: One of the five outcomes.
+          description: One of the five final statuses.
           x-extensible-enum: [SCHEDULED, QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]
         requester: {type: string}
         requesterName:
@@ -3917,7 +4001,7 @@ components:
           description: Name of the requester; null if unknown.
         worker:
           type: [string, "null"]
-          description: The worker that delivered, or whose failure was final.
+          description: The worker that delivered the result, or whose failure was final.
         workerName:
           type: [string, "null"]
           description: Name of the worker; null if unknown.
@@ -3932,15 +4016,15 @@ components:
             HMAC-SHA256 of the result's digest, in hexadecimal, with a key that only the requester and the worker have.
         usage:
           anyOf: [{$ref: "#/components/schemas/Usage"}, {type: "null"}]
-          description: What it cost the worker, as the worker states.
+          description: The resource usage, as reported by the worker.
         reward:
           type: integer
           format: int64
-          description: What the worker has earned, as the requester states.
+          description: The worker's reward, as reported by the requester.
         envelope:
           type: integer
           format: int64
-          description: Number of the signed envelope with this outcome, at this peer.
+          description: This peer's number for the signed envelope that contains the outcome.
         place:
           type: integer
           format: int32
@@ -3977,26 +4061,26 @@ components:
       properties:
         type:
           type: string
-          description: Relative reference that identifies the type of problem; a closed list.
+          description: Relative URI reference that identifies the problem type. The set of types is closed.
           example: /problems/job-not-found
         title:
           type: string
-          description: The same for each problem of a type.
+          description: A short summary, which is the same for all problems of a type.
           example: Job not found
         status:
           type: integer
           format: int32
-          description: HTTP status of the answer.
+          description: HTTP status of the response.
           example: 404
         detail:
           type: string
           description: What happened and what to do.
         instance:
           type: string
-          description: Id of this occurrence in the log of the peer.
+          description: Id of this occurrence in the peer's log.
         errors:
           type: array
-          description: The parts of the request that are wrong.
+          description: The invalid parts of the request.
           items: {$ref: "#/components/schemas/Fault"}
       required: [detail, status, title, type]
 
@@ -4032,7 +4116,7 @@ components:
         percent: {type: integer, format: int32, maximum: 100, minimum: 0}
         message:
           type: string
-          description: For people; may be empty.
+          description: A human-readable message; may be empty.
         at:
           type: string
           format: date-time
@@ -4050,7 +4134,7 @@ components:
         reason: {type: string, x-extensible-enum: [BUSY, NOT_ALLOWED, SHUTTING_DOWN, UNSUITABLE, UNAVAILABLE]}
         detail:
           type: string
-          description: For people; may be empty.
+          description: Human-readable details; may be empty.
       required: [detail, reason, worker, workerName]
 
     Requirement:
@@ -4068,13 +4152,14 @@ components:
         is:
           type: string
           description: >-
-            EQUALS: exactly the value. DIFFERS: another value, or no such attribute. ONE_OF: one of several values,
-            separated by commas. CONTAINS: the attribute is such a list, and has the value. AT_LEAST, AT_MOST: compares
-            numbers. USES: like AT_LEAST, and the job uses this much of the attribute while it runs.
+            EQUALS: exactly the value. DIFFERS: another value, or no such attribute. ONE_OF: one of several
+            comma-separated values. CONTAINS: the attribute is a comma-separated list that contains the value. AT_LEAST,
+            AT_MOST: numeric comparison. USES: like AT_LEAST, and the job occupies the given amount of the attribute
+            while it runs.
           enum: [EQUALS, DIFFERS, ONE_OF, CONTAINS, AT_LEAST, AT_MOST, USES]
         value:
           type: string
-          description: A string, also for numbers.
+          description: The value to compare with. It is always a string, even for numbers.
           examples: [eu]
           maxLength: 255
           pattern: ^[ -~]*$
@@ -4095,7 +4180,7 @@ components:
       properties:
         hard:
           type: array
-          description: A worker that misses one of these does not get the job.
+          description: A worker must meet all of these requirements to get the job.
           items: {$ref: "#/components/schemas/Requirement"}
         soft:
           type: array
@@ -4116,12 +4201,14 @@ components:
           description: Size in bytes, including all files.
         digest:
           type: [string, "null"]
-          description: SHA-256 of the bytes, in hexadecimal. For JSON with files, it covers the JSON and their list. Null in lists.
+          description: >-
+            SHA-256 of the bytes, in hexadecimal. For JSON with files, it covers the JSON and the file list. Null in
+            lists.
           example: 44136fa355b3678a1146ad16f7e8649e94fb4fc21fe77e8310c060f61caaff8a
         json:
           description: >-
-            The result itself if it is JSON of at most 64 KiB, as the worker wrote it. It has a relative link in the place of
-            each file, and these count towards the limit. Null in lists, and for a result that is one file.
+            The result itself, as the worker wrote it, if it is JSON of at most 64 KiB. Each file is replaced by a
+            relative link, and the links count towards the limit. Null in lists, and for a result that is a single file.
         files:
           type: array
           description: Its first 100 files. Absent in lists, and if it has none.
@@ -4135,7 +4222,7 @@ components:
       properties:
         mediaType: {type: string, description: The media type of the value itself., example: application/json}
         json:
-          description: The value, with null in the place of each file.
+          description: The value, with a null placeholder for each file.
         files: {type: array, items: {$ref: "#/components/schemas/JobFile"}}
       required: [files, json, mediaType]
       example:
@@ -4147,7 +4234,7 @@ components:
       type: object
       description: A file of a payload or result.
       properties:
-        place: {type: string, description: The JSON pointer of its null; empty if it is the whole value., example: /pages/0}
+        place: {type: string, description: The JSON pointer to the file's null placeholder; empty if the file is the entire value., example: /pages/0}
         name: {type: string, description: "Its base name, of at most 200 bytes.", example: cover.png}
         mediaType: {type: string, example: image/png}
         size: {type: integer, format: int64, description: Size in bytes.}
@@ -4176,17 +4263,17 @@ components:
       properties:
         fragment:
           type: string
-          description: What follows the address of the web UI; empty where no key is needed.
+          description: The URL fragment to append to the web UI's address; empty if the API needs no key.
       required: [fragment]
       example: {fragment: "#login=…"}
 
     LoginToken:
       type: object
-      description: A stand-in for a key.
+      description: A token that is used instead of a key.
       properties:
         token:
           type: string
-          description: To be sent in place of the key; empty where no key is needed.
+          description: The bearer token to send instead of the key; empty if the API needs no key.
       required: [token]
       example: {token: "…"}
 
@@ -4196,7 +4283,8 @@ components:
       properties:
         name:
           type: string
-          description: "Name of the key, or oidc: and the subject of the token; everyone where no key is needed."
+          description: >-
+            The key's name, or oidc: followed by the token's subject. If the API needs no key, the name is "everyone".
           example: admin
         rights:
           type: array
@@ -4223,7 +4311,7 @@ components:
 
     Usage:
       type: object
-      description: What an attempt cost its worker.
+      description: The resources that an attempt used on its worker.
       properties:
         runTime:
           type: string
@@ -4241,23 +4329,23 @@ components:
 
     TimeLimit:
       type: string
-      description: A time above zero, such as 500ms, 30s, 5m, 2h, 3d or PT30S.
+      description: A positive duration, such as 500ms, 30s, 5m, 2h, 3d or PT30S.
       pattern: ^(?=.*[1-9])(P([0-9]{1,9}D)?(T(?=[0-9])([0-9]{1,9}H)?([0-9]{1,9}M)?([0-9]{1,9}([.][0-9]{1,9})?S)?)?|[0-9]{1,9}(ms|s|m|h|d))$
 
     WorkTotal:
       type: object
-      description: Sum over outcomes with a result.
+      description: One peer's totals over the outcomes that have a result.
       properties:
         peerId:
           type: string
-          description: The peer that did the work or asked for it.
+          description: The peer that performed or requested the work.
         name:
           type: [string, "null"]
           description: Name of the peer; null if unknown.
         jobs:
           type: integer
           format: int64
-          description: Jobs with a result, also one that reports a failure.
+          description: Number of jobs with a result, including results that report a failure.
         runTime:
           type: string
           example: PT1H0.5S
@@ -4276,15 +4364,17 @@ components:
       type: object
       description: What one payee has earned in one month. The kind and the id together identify the payee.
       properties:
-        month: {type: string, description: "The month in UTC, or the word earlier for the sums from before months were kept."}
+        month: {type: string, description: "The month in UTC, or the word earlier for totals that predate monthly accounting."}
         kind:
           type: string
-          description: How the workers were admitted. The deployment is the peers that have the cluster's secret, or the instances of the application.
+          description: >-
+            How the workers were admitted. DEPLOYMENT means the peers that have the cluster's secret, or the
+            application's own instances.
           x-extensible-enum: [DEPLOYMENT, MACHINE, POOL]
-        id: {type: string, description: "The peer id of a machine, or the name of a pool. For the deployment, it is the attribute pool of its workers, or empty."}
-        name: {type: [string, "null"], description: "The name that a machine has last given itself, which any other can take too."}
+        id: {type: string, description: "The peer id of a machine, or the name of a pool. For DEPLOYMENT, it is the workers' pool attribute, or empty."}
+        name: {type: [string, "null"], description: "The machine's latest self-chosen name, which need not be unique."}
         reward: {type: integer, format: int64}
-        jobs: {type: [integer, "null"], format: int64, description: "The number of rewarded jobs. Null if a part of the sum is from before they were counted."}
+        jobs: {type: [integer, "null"], format: int64, description: The number of rewarded jobs. Null if part of the total predates the counting of jobs.}
       required: [id, jobs, kind, month, name, reward]
 
     Rewards:
@@ -4315,7 +4405,7 @@ components:
         name: {type: string, example: echo}
         description:
           type: string
-          description: What it does; empty if its handler does not say.
+          description: What the work type does; empty if its handler provides no description.
         payloadSchema:
           description: JSON Schema (draft 2020-12) of the payload.
         example:
@@ -4338,8 +4428,8 @@ components:
       required: [items, nextCursor]
       example:
         {items: [{name: echo,
-        description: "Returns the payload unchanged, after a delay or with a failure if it asks for one.",
-        payloadSchema: {description: "Any JSON. In an object, these members control the run."}, example: {message: hello,
+        description: "Returns the payload unchanged. The payload can request a delay or a failure.",
+        payloadSchema: {description: "Any JSON. In an object, these fields control the run."}, example: {message: hello,
         delay: "PT0.2S"}}], nextCursor: null}
 
     Worker:
@@ -4352,32 +4442,33 @@ components:
           description: Name of the peer; null if unknown.
         workTypes:
           type: array
-          description: Work types that it does now; empty for a peer that only submits jobs.
+          description: The work types that the peer currently offers; empty for a peer that only submits jobs.
           items: {type: string}
         obstacles:
           type: object
           additionalProperties: {type: string}
-          description: The work types that it is unable to do at the moment, each with the reason, such as a full disk.
+          description: The work types that the peer currently cannot run, each with the reason, such as a full disk.
         failing:
           type: array
           items: {$ref: "#/components/schemas/FailingType"}
           description: >-
-            The work types that it keeps failing while other workers do them well. The peer that answers gives it only a
-            rare trial job of those, until one succeeds.
+            The work types that this worker keeps failing while other workers succeed. The responding peer sends it only
+            an occasional trial job of these types, until one succeeds.
         codeVersion:
           type: [string, "null"]
           description: >-
-            The version of its owner's code, or null. It is the attribute code-version, which for Python tasks is by default
-            a hash of the project's sources.
+            The version of the handler code, or null. It is the code-version attribute, which for Python tasks defaults
+            to a hash of the project's sources.
         reloadFailure:
           type: [string, "null"]
-          description: Why its latest reload has failed, so that it still runs older code. Otherwise null.
+          description: Why the worker's latest reload failed, in which case it still runs older code; otherwise null.
         attributes:
           type: object
           additionalProperties: {type: string}
           description: >-
-            What jobs can require of its machine, as it states them: cpus (the processors for jobs), memory-mb (in MiB),
-            os, arch and name; gpus and gpu-model if it has NVIDIA GPUs; and those that its operator has added.
+            The self-reported machine attributes that jobs can require: cpus (the processors available to jobs),
+            memory-mb (in MiB), os, arch and name; gpus and gpu-model if the machine has NVIDIA GPUs; and any attributes
+            that its operator has added.
           example: {cpus: "8", memory-mb: "32000", os: linux, arch: amd64, name: studio}
         load:
           anyOf: [{$ref: "#/components/schemas/Load"}, {type: "null"}]
@@ -4391,19 +4482,21 @@ components:
           description: Version of its software.
         capabilities:
           type: array
-          description: The optional parts of the protocol that it has.
+          description: The optional protocol features that the peer supports.
           items: {type: string}
         self:
           type: boolean
-          description: Whether it is the peer that answers.
+          description: Whether this is the responding peer.
         reach:
           anyOf: [{$ref: "#/components/schemas/Reach"}, {type: "null"}]
-          description: Null for a peer that was never dialled from here, and for this peer while it cannot tell.
+          description: >-
+            How the peer is reached. Null for a peer that this peer has never dialled, and for this peer until its
+            reachability is known.
       required: [attributes, capabilities, codeVersion, failing, lastSeen, load, name, obstacles, peerId, reach, reloadFailure, self, version, workTypes]
 
     FailingType:
       type: object
-      description: A work type of which a worker gets only trial jobs.
+      description: A work type for which a worker is quarantined, so that it gets only trial jobs.
       properties:
         type: {type: string}
         lastJob:
@@ -4416,18 +4509,18 @@ components:
 
     Reach:
       type: object
-      description: How this peer reaches another; of this peer itself, how others reach it.
+      description: How this peer reaches another peer. In this peer's own entry, how other peers reach it.
       properties:
         way: {type: string, x-extensible-enum: [DIRECT, RELAYED, UNREACHABLE]}
         relay:
           type: [string, "null"]
-          description: The peer in between; null unless the way is RELAYED.
+          description: The relay's peer id; null unless way is RELAYED.
         relayName:
           type: [string, "null"]
           description: Name of the relay; null if unknown.
         detail:
           type: string
-          description: The evidence or the reason, for people.
+          description: A human-readable explanation of how this was determined.
       required: [detail, relay, relayName, way]
 
     WorkerPage:

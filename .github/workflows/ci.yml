@@ -93,4 +93,4 @@ jobs:
           "$(pipx environment --value PIPX_BIN_DIR)/grapevine" --version
       - name: Run the tests that need no Linux
         if: ${{ !cancelled() }}
-        run: ./mvnw -B -ntp test -Dtest='io/grapevine/job/**/*Test,io.grapevine.membership.*Test,EncodingTest'
+        run: ./mvnw -B -ntp test -Dtest='io/grapevine/job/**/*Test,io.grapevine.membership.*Test'

@@ -1,48 +1,48 @@
-# A release has requesters, which accept and keep jobs, and pools of workers, which do them.
+# A release consists of requesters, which accept and store jobs, and pools of workers, which run them.
 # docs/guides/kubernetes.md says when one requester is enough, and when to use PostgreSQL.
 
 image:
-  # Required, since no registry has the image. docs/guides/kubernetes.md says how to build and push it.
+  # Required, because no image is published. docs/guides/kubernetes.md explains how to build and push one.
   repository: ""
   # A string, so quote a tag such as "2.0". Default: the chart's appVersion.
   tag: ""
-  # Such as sha256:…, which pins the image whatever its tag is.
+  # A digest such as sha256:…, which pins the image regardless of its tag.
   digest: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
 nameOverride: ""
 fullnameOverride: ""
-# Labels of all objects and pods. They stay out of selectors and volume claims, so an upgrade can change them.
+# Labels for all objects and pods. They are not added to selectors or volume claims, so an upgrade can change them.
 commonLabels: {}
 
 # The peers that serve the HTTP API. Any value of podDefaults can be set here, too.
 requester:
   # More than one needs storage.url. With two or more, an upgrade has no outage.
-  # 0 makes a release of workers only, which join another release by bootstrap.
+  # Set 0 for a workers-only release, which joins another release through the bootstrap value.
   replicas: 1
   resources: {}
   nodeSelector: {}
-  # The volume has the identity of the requester, and without storage.url its jobs.
-  # Without storage.url and storage.bucket, the quotas for jobs follow its size, unless you set them in configuration or extraEnv.
+  # The volume stores the requester's identity, and also its jobs unless storage.url is set.
+  # Without storage.url and storage.bucket, the disk quotas scale with its size, unless you set them in configuration or extraEnv.
   # A large payload needs free space of twice its size.
   persistence:
     enabled: true
     size: 4Gi
-    # null: the default class of the cluster.
+    # null: the cluster's default storage class.
     storageClassName: null
     accessModes: [ReadWriteOnce]
-    # Retain or Delete: what becomes of a volume when the release is uninstalled, and when its pod is scaled away.
+    # Whether to Retain or Delete a volume when the release is uninstalled, and when its pod is removed by scaling down.
     retention:
       whenDeleted: Retain
       whenScaled: Retain
-  # With storage.url, a requester delays its stop by this time, while its clients move to the others.
-  # Raise it for a load balancer that needs longer.
+  # With storage.url, a requester delays its shutdown by this many seconds, while clients move to other replicas.
+  # Increase it if your load balancer needs longer.
   stopDelaySeconds: 5
 
-# The store of jobs. Without a url, the one requester has an SQLite file on its volume. Workers never use the database.
+# The job store. Without a url, the single requester uses an SQLite file on its volume. Workers never use the database.
 storage:
-  # jdbc:postgresql://HOST:5432/DATABASE. If a requester stops, the others continue its jobs.
+  # jdbc:postgresql://HOST:5432/DATABASE. If a requester stops, the others take over its jobs.
   url: ""
   # Name of a secret with the user and the password of that database.
   existingSecret: ""
@@ -52,8 +52,8 @@ storage:
   # They get its credentials from requester.extraEnvFrom or requester.serviceAccountName. Workers need none.
   bucket: ""
 
-# Pools of workers by name. A pool has the values of poolDefaults and podDefaults, unless it sets them itself.
-# To remove the pool default, set it to null.
+# Worker pools by name. Each pool inherits from poolDefaults and podDefaults, and can override their values.
+# To remove the pool named "default", set it to null.
 workers:
   default:
     replicas: 2
@@ -64,19 +64,19 @@ workers:
   #   workTypes: [web-scrape]
 
 poolDefaults:
-  # It may be 0. Jobs then wait at their requester until a worker comes or their timeout is over.
+  # May be 0. Jobs then wait at their requester until a worker is available or they time out.
   replicas: 1
   # Your own image with its tag, which runs "grapevine work" or an application with the starter. Empty: Grapevine's image.
   image: ""
-  # The work types that the pool does. Empty: echo, those that you configure, and those that scraper and models turn on.
+  # The work types that the pool offers. Empty: echo, any that you configure, and any enabled by scraper and models.
   workTypes: []
-  # Processors of one worker for jobs. 0: all that the container may use.
+  # Number of processors that each worker uses for jobs. 0: all that are available to the container.
   processors: 0
   # Whether the workers offer the work type web-scrape.
   scraper: false
-  # Whether the workers offer the work type inference. They find a model server that runs as a sidecar by themselves.
+  # Whether the workers offer the work type inference. A model server in a sidecar is detected automatically.
   models: false
-  # A HorizontalPodAutoscaler, which replaces replicas. The other fields are those of its spec.
+  # A HorizontalPodAutoscaler, which overrides replicas. The other fields are copied to its spec.
   autoscaling:
     enabled: false
     minReplicas: 1
@@ -90,39 +90,39 @@ poolDefaults:
     # That Prometheus must scrape the peers with the labels that serviceMonitor gives them.
     keda:
       prometheusUrl: ""
-      # The pool gets one worker for so many jobs or items of batches.
+      # Target number of jobs or batch items per worker.
       jobsPerReplica: 10
 
-# Settings of all peers as YAML, see docs/reference/settings.md. The requester and each pool can have a configuration
-# of their own, which is merged over this one. A change restarts the pods that it concerns.
-# Where the chart has a value for a setting, such as models or storage.url, use that value.
+# Settings of all peers as YAML, see docs/reference/settings.md. The requester and each pool can have their own
+# configuration, which is merged over this one. A change restarts the affected pods.
+# If the chart has a dedicated value for a setting, such as models or storage.url, use that value instead.
 configuration: {}
 #   grapevine:
 #     jobs:
 #       max-active: 2000
 
-# Values of all pods. The requester and each pool can override them: maps are merged, and lists are replaced.
+# Defaults for all pods. The requester and each pool can override them: maps are merged, and lists are replaced.
 podDefaults:
-  # The heap is 55 % of the limit, and the rest of Java needs up to 330 MB. So the limit must be at least 768Mi.
+  # The heap is 55 % of the limit, and the JVM needs up to 330 MB outside the heap, so the limit must be at least 768Mi.
   resources:
     requests:
       cpu: 250m
       memory: 1Gi
     limits:
       memory: 1Gi
-  # Further environment variables of the container. JAVA_TOOL_OPTIONS has options of the JVM.
+  # Additional environment variables for the container. Use JAVA_TOOL_OPTIONS for JVM options.
   extraEnv: []
   # Secrets and ConfigMaps whose entries become environment variables, such as [{secretRef: {name: tokens}}].
   extraEnvFrom: []
-  # Containers beside each peer, such as a model server or an HTTP endpoint. The peer calls them at 127.0.0.1.
-  # They start before the peer and stop after it, so running jobs can end.
+  # Containers that run alongside each peer, such as a model server or an HTTP endpoint. The peer calls them at 127.0.0.1.
+  # They start before the peer and stop after it, so running jobs can finish.
   sidecars: []
-  # Containers that run to their end before the sidecars and the peer start.
+  # Containers that run to completion before the sidecars and the peer start.
   initContainers: []
-  # Further volumes of the pod, and their mounts in the container of the peer.
+  # Additional pod volumes, and their mounts in the peer's container.
   extraVolumes: []
   extraVolumeMounts: []
-  # The time that running jobs get when their pod stops. It sets grapevine.jobs.drain-limit, and the pod's grace period follows it.
+  # How long running jobs get to finish when their pod stops. Sets grapevine.jobs.drain-limit and the pod's grace period.
   # null: 20 as in "grapevine serve", and for a pool with its own image 600 as in "grapevine work".
   drainLimitSeconds: null
   podDisruptionBudget:
@@ -139,7 +139,7 @@ podDefaults:
   topologySpreadConstraints:
     - {maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: ScheduleAnyway}
   # Any other fields of the pod's spec, such as affinity, and of the peer's container, such as lifecycle. They are merged last.
-  # A list would replace that of the chart, so add containers, volumes, mounts and variables with the values above.
+  # Lists replace the chart's lists, so use the values above to add containers, volumes, mounts and variables.
   podSpec: {}
   container: {}
 
@@ -149,9 +149,9 @@ bootstrap: []
 # Name of a secret with three keys:
 #   access-key      full access over HTTP
 #   metrics-key     meters only, for Prometheus
-#   network-secret  at least 32 random characters, which admit a peer with all rights; the same for releases that work together
-# Empty: the chart makes the secret once, and it stays when the release is uninstalled.
-# Tools that only render the chart, such as Argo CD, need a name here, or they make new keys each time.
+#   network-secret  at least 32 random characters, which give a peer full rights; must match across joined releases
+# Empty: the chart generates the secret once, and retains it when the release is uninstalled.
+# Tools that only render the chart, such as Argo CD, require this value. Otherwise they generate new keys on every render.
 existingSecret: ""
 
 # The HTTP API of the requesters. Health checks and meters are at port 8081 of the headless service, inside the cluster only.
@@ -161,7 +161,7 @@ service:
   annotations: {}
 
 # The libp2p port of the requesters, for invited machines outside of the cluster.
-# The network policy then lets all addresses reach this port, because a service hides the address of its client.
+# The network policy then opens this port to all addresses, because a Service hides the client's IP address.
 joinService:
   enabled: false
   # The name or IP address at which those machines reach this service. Without it, "grapevine invite" is refused.
@@ -185,7 +185,7 @@ ingress:
   tlsSecret: ""
   annotations: {}
 
-# Java starts slowly on a quarter of a core, and a peer waits up to ten minutes for its database.
+# The JVM starts slowly on a quarter of a core, and a peer waits up to ten minutes for its database.
 startupProbe:
   initialDelaySeconds: 3
   periodSeconds: 2
@@ -200,7 +200,7 @@ readinessProbe:
   timeoutSeconds: 5
   failureThreshold: 3
 
-# An upgrade stops the next pod when the last one has been ready for this time, so load balancers know it by then.
+# During an upgrade, wait this long after a pod is ready before replacing the next one, so that load balancers can discover it.
 minReadySeconds: 5
 
 # For the Prometheus Operator.
@@ -213,7 +213,7 @@ serviceMonitor:
 prometheusRule:
   enabled: false
   labels: {}
-  # Names of alerts to leave out, such as GrapevinePeerAlone if all pools may be at 0.
+  # Names of alerts to disable, such as GrapevinePeerAlone if all pools can scale to zero.
   disabledAlerts: []
 
 # The dashboard in monitoring/dashboard.json, as a ConfigMap with the label that Grafana's sidecar looks for.
@@ -235,13 +235,13 @@ serviceAccount:
   name: ""
   annotations: {}
 
-# null removes a field, for a cluster that assigns users itself.
+# Set a field to null to remove it, for example if the cluster assigns user ids itself.
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 10001
   runAsGroup: 10001
   fsGroup: 10001
-  # "Always" would make the key readable for the group at each start, and a peer refuses such a key.
+  # "Always" would make the peer's key file group-readable on each start, and the peer rejects such a file.
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile:
     type: RuntimeDefault

@@ -2,8 +2,8 @@
 services:
   requester: {}
   requester-with-join-port:
-    # Only libp2p, which admits no machine without an invitation. The HTTP API stays on loopback.
+    # Publish only the libp2p port, which requires an invitation. The HTTP API stays on loopback.
     ports: ["${GRAPEVINE_JOIN_PORT:-4001}:4001"]
     environment:
-      # The resolver also takes an IP address in place of a name.
+      # /dns also accepts an IP address instead of a name.
       GRAPEVINE_NETWORK_OUTSIDEADDRESSES: /dns/${GRAPEVINE_JOIN_HOST:-}/tcp/${GRAPEVINE_JOIN_PORT:-4001}

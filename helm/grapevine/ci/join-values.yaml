@@ -1,4 +1,4 @@
-# Invited machines join at a port of the nodes.
+# Invited machines join through a NodePort.
 joinService:
   enabled: true
   host: node.example.org

@@ -1,4 +1,4 @@
-# Three pools in place of the default one: a program of the user's, scrapers, and language models that are off for now.
+# Three pools instead of the default one: a custom program, scrapers, and language models (scaled to zero).
 workers:
   default: null
   words:

@@ -1,4 +1,4 @@
-# Workers that join the peers of another release, with the remaining options switched on.
+# Workers that join the peers of another release. Also enables the options that the other files do not cover.
 requester:
   replicas: 0
 bootstrap: [/dns/api-grapevine-peers.default.svc/tcp/4001]

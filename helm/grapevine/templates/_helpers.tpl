@@ -3,7 +3,7 @@
 {{- default (lower .Chart.Name) .Values.nameOverride | trunc 63 | trimSuffix "-" }}
 {{- end }}
 
-{{/* Leaves room for "-requester" and the hash that a StatefulSet appends. */}}
+{{/* Truncated so that "-requester" and the hash that a StatefulSet appends still fit in 63 characters. */}}
 {{- define "grapevine.fullname" -}}
 {{- if .Values.fullnameOverride -}}
 {{- .Values.fullnameOverride | trunc 42 | trimSuffix "-" }}
@@ -45,7 +45,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- merge (include "grapevine.chartLabels" . | fromYaml) (.Values.commonLabels | default dict) | toYaml }}
 {{- end }}
 
-{{/* The same with an object's own labels merged over them. The argument is a list of the chart's context and those labels. */}}
+{{/* The common labels, overridden by an object's own labels. The argument is a list of the chart's context and those labels. */}}
 {{- define "grapevine.labelsWith" -}}
 {{- mergeOverwrite (include "grapevine.labels" (first .) | fromYaml) (last . | default dict) | toYaml }}
 {{- end }}
@@ -68,13 +68,13 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
 {{- end }}
 
-{{/* The name of the peers of this release, then further addresses. */}}
+{{/* The bootstrap addresses: this release's headless service, followed by any configured addresses. */}}
 {{- define "grapevine.bootstrap" -}}
 {{- $own := printf "/dns/%s.%s.svc/tcp/4001" (include "grapevine.peersService" .) .Release.Namespace -}}
 {{- prepend .Values.bootstrap $own | join "," }}
 {{- end }}
 
-{{/* The multiaddr that invitations hold. The argument is the value joinService. */}}
+{{/* The multiaddr included in invitations. The argument is .Values.joinService. */}}
 {{- define "grapevine.outsideAddress" -}}
 {{- $protocol := "dns" }}
 {{- if contains ":" .host }}{{ $protocol = "ip6" }}{{ else if regexMatch "^[0-9.]+$" .host }}{{ $protocol = "ip4" }}{{ end }}
@@ -96,7 +96,8 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
 
 {{/*
-The names of the service and the ingress, and those in the configuration, which the variable would hide.
+The allowed host names: those of the service and the ingress, plus any in the configuration, because the environment variable
+would otherwise override them.
 The argument is a list of the chart's context and the configuration.
 */}}
 {{- define "grapevine.allowedHosts" -}}
@@ -111,9 +112,9 @@ The argument is a list of the chart's context and the configuration.
 {{- end }}
 
 {{/*
-A group is a set of equal pods: the requesters, or one pool of workers. This prints the values of a group, merged over
-the defaults, with its labels and its selector. The argument is a list of the chart's context, the labels that tell the
-group from the others, and its values.
+A group is a set of identical pods: the requesters, or one pool of workers. This renders a group's values, merged over the
+defaults, with its labels and selector. The argument is a list of the chart's context, the labels that identify the group, and its
+values.
 */}}
 {{- define "grapevine.group" -}}
 {{- $root := first . }}
@@ -125,19 +126,19 @@ group from the others, and its values.
 {{- toYaml $group }}
 {{- end }}
 
-{{/* The drain limit of the given group. It has only one source, so that the grace period cannot fall behind it. */}}
+{{/* The drain limit of the given group. Only drainLimitSeconds may set it, so that the pod's grace period is always longer. */}}
 {{- define "grapevine.drainLimitSeconds" -}}
 {{- if regexMatch "(?i)drain[-_]?limit\"" (toJson (list .configuration .extraEnv)) }}
-{{- fail (printf "%s has grapevine.jobs.drain-limit in its configuration or extraEnv, where the pod's grace period cannot follow it. Set drainLimitSeconds instead." .name) }}
+{{- fail (printf "%s has grapevine.jobs.drain-limit in its configuration or extraEnv, which does not adjust the pod's grace period. Set drainLimitSeconds instead." .name) }}
 {{- end }}
 {{- if not (kindIs "invalid" .drainLimitSeconds) }}{{ int .drainLimitSeconds }}{{ else if .image }}600{{ else }}20{{ end }}
 {{- end }}
 
 {{/*
-The environment variables that fit the disk quotas to the volume of the given group. Each quota is a percentage of what
-the peer's reserve leaves. A client's quota is part of that of all waiting jobs, and max-kept-size applies to the rows
-of successes, to those of dead jobs, and to used payloads. So they add up to 100 %, but kept files give way to accepted jobs.
-A variable would hide the user's own setting, so it is left out if that appears in any spelling.
+Environment variables that scale the disk quotas to the given group's volume. Each quota is a percentage of the space left after
+the peer's reserve. The per-client quota is part of the quota for all waiting jobs, and max-kept-size applies three times: to
+succeeded jobs, dead jobs and used payloads. The quotas therefore add up to 100 %, but retained files are evicted when accepted
+jobs need the space. A variable would override the user's own setting, so it is omitted if that setting appears in any spelling.
 */}}
 {{- define "grapevine.quotas" -}}
 {{- $given := regexReplaceAll "[-_.]" (toJson (list .configuration .extraEnv) | lower) "" }}

@@ -63,7 +63,7 @@ spec:
         - name: libp2p
           containerPort: 4001
       env:
-        # In Java, 0.0.0.0 includes the addresses of IPv6.
+        # In Java, binding to 0.0.0.0 includes IPv6 addresses.
         - name: SERVER_ADDRESS
           value: 0.0.0.0
         # A separate port, so that clients cannot use up the connections for health checks.

@@ -34,7 +34,7 @@ spec:
       {{- end }}
 {{- if .Values.joinService.enabled }}
 ---
-# A service hides the address of its client, so all addresses may reach the libp2p port of the requesters.
+# A Service hides the client's IP address, so the requesters' libp2p port must be open to all addresses.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -1,11 +1,11 @@
-{{- /* The objects of the requesters, and those of each pool of workers. */ -}}
+{{- /* The Kubernetes objects for the requesters and for each worker pool. */ -}}
 {{- $requester := include "grapevine.requester" . | fromYaml }}
 {{- if and (gt (int $requester.replicas) 1) (not .Values.storage.url) }}
-{{- fail "requester.replicas is above 1, but requesters cannot share SQLite. Set storage.url to a PostgreSQL database, or set requester.replicas=1. To do more jobs at once, add workers instead." }}
+{{- fail "requester.replicas is above 1, but requesters cannot share SQLite. Set storage.url to a PostgreSQL database, or set requester.replicas=1. To run more jobs concurrently, add workers instead." }}
 {{- end }}
 {{- $running := dig "spec" dict (lookup "apps/v1" "StatefulSet" .Release.Namespace $requester.name | default dict) }}
 {{- if and (gt (int $requester.replicas) 1) $running.replicas (not (contains "GRAPEVINE_STORAGE_URL" (toJson $running))) }}
-{{- fail "The running requester uses SQLite, so clients would reach two different stores during this upgrade. Set storage.url with requester.replicas=1 first, and add replicas in a second upgrade. Jobs, results, schedules and the rules of queues are not copied into PostgreSQL." }}
+{{- fail "The running requester uses SQLite, so clients would reach two different stores during this upgrade. Set storage.url with requester.replicas=1 first, and add replicas in a second upgrade. Jobs, results, schedules and queue settings are not copied into PostgreSQL." }}
 {{- end }}
 {{- range $group := prepend (include "grapevine.pools" . | fromYamlArray) $requester }}
 {{- $autoscaled := dig "autoscaling" "enabled" false $group }}
@@ -27,7 +27,7 @@ spec:
     matchLabels:
       {{- toYaml .selector | nindent 6 }}
   {{- if eq .kind "Deployment" }}
-  # A pod stays until its successor is ready, unless it holds a device such as a GPU, which the successor may be waiting for.
+  # Keep a pod until its replacement is ready, unless it holds a device such as a GPU that the replacement may need.
   strategy:
     rollingUpdate:
       maxUnavailable: {{ if include "grapevine.needsDevice" (fromYaml $pod) }}1{{ else }}0{{ end }}
@@ -120,7 +120,7 @@ spec:
         threshold: {{ int .autoscaling.keda.jobsPerReplica | quote }}
         # All requesters on one store report the same waiting jobs, so each store counts only once.
         # The jobs of a paused queue cannot start, so they need no worker.
-        # Running jobs count too, or the pool would be scaled to zero under its last jobs.
+        # Running jobs count too. Otherwise the pool would be scaled to zero while its last jobs are still running.
         # Either sum may have no series: the first before the first job of a type, the second while the pool is empty.
         query: >-
           (sum(max by (store, type) (grapevine_jobs_waiting{ {{- $release }},type=~{{ $types | quote }}}

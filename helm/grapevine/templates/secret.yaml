@@ -1,14 +1,14 @@
 {{- /*
-The keys belong to the data, and to no revision. So a hook makes their Secret if there is none, and Helm never changes or
-deletes it afterwards: not in an upgrade, a rollback or an uninstallation. Tools that only render the chart cannot look it
-up, and need existingSecret instead.
+The keys must outlive any revision of the release. A hook therefore creates the Secret if it is missing, and Helm never changes or
+deletes it in an upgrade, rollback or uninstall. Tools that only render the chart cannot look up the Secret, and must use
+existingSecret instead.
 */}}
 {{- $name := include "grapevine.fullname" . }}
 {{- $present := lookup "v1" "Secret" .Release.Namespace $name | default dict }}
 {{- $annotations := dig "metadata" "annotations" dict $present }}
 {{- $isInRelease := eq (get $annotations "meta.helm.sh/release-name") .Release.Name }}
 {{- if and .Release.IsUpgrade $isInRelease (ne (get $annotations "helm.sh/resource-policy") "keep") }}
-{{- fail (printf "This upgrade would delete the keys that an earlier chart has made. Protect them, and upgrade again before you ever uninstall:\n\n  kubectl --namespace %s annotate secret %s helm.sh/resource-policy=keep\n" .Release.Namespace $name) }}
+{{- fail (printf "This upgrade would delete the keys that an earlier chart version created. Protect them with this command, then upgrade again. Do not uninstall before that:\n\n  kubectl --namespace %s annotate secret %s helm.sh/resource-policy=keep\n" .Release.Namespace $name) }}
 {{- end }}
 {{- if not (or .Values.existingSecret $present) }}
 apiVersion: v1
@@ -31,7 +31,7 @@ data:
 {{- else if not .Values.existingSecret }}
 {{- range list "access-key" "metrics-key" "network-secret" }}
 {{- if not (dig "data" . "" $present) }}
-{{- fail (printf "The Secret %s exists, but has no %s. Add a random text under that name, or set existingSecret." $name .) }}
+{{- fail (printf "The Secret %s exists, but has no %s. Add a random string under that key, or set existingSecret." $name .) }}
 {{- end }}
 {{- end }}
 {{- end }}

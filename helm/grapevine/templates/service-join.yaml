@@ -1,5 +1,5 @@
 {{- if .Values.joinService.enabled }}
-# A machine outside of the cluster reaches any one requester here, which relays between it and the other peers.
+# Machines outside the cluster connect to any requester through this service. That requester relays to the other peers.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,4 +1,4 @@
-"""Builds the jar that the wheel contains. With GRAPEVINE_JAR=from-target, the wheel gets the existing one."""
+"""Builds the jar for the wheel. With GRAPEVINE_JAR=from-target, the existing jar is packaged instead."""
 
 import os
 import subprocess

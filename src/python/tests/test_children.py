@@ -86,14 +86,14 @@ def test_wrong_calls_are_refused() -> None:
         invert.job()  # type: ignore[call-arg]
     with pytest.raises(TypeError):
         fan_out([invert.job(1)], then=bind)  # type: ignore[call-overload]
-    with pytest.raises(TypeError, match="no results"):
+    with pytest.raises(TypeError, match="not results"):
         fan_out([invert(1)])  # type: ignore[arg-type]
     with pytest.raises(TypeError, match="A child cannot have concurrency_key"):
         mirror.options(concurrency_key="a").job(1)
 
 
 def test_fan_out_within_another_value_fails_the_job(inline: list[Any]) -> None:
-    with pytest.raises(JobFailed, match="returned as it is"):
+    with pytest.raises(JobFailed, match="returned unchanged"):
         task(name="wrap")(lambda: [fan_out([])]).submit().result()
 
 

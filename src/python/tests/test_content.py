@@ -223,7 +223,7 @@ def test_lossy_value_is_refused_as_argument_and_as_result(value: Any, inline: li
     with pytest.raises((ValueError, OSError)):
         Client().submit_many("mirror", [value])
     assert not inline
-    with pytest.raises(JobFailed, match="^The task has returned, but its result cannot be sent"):
+    with pytest.raises(JobFailed, match="^The task returned, but its result cannot be sent"):
         task(name="lossy")(lambda: value).submit().result()
 
 
@@ -237,7 +237,7 @@ def test_lazy_iterable_of_files_is_refused_as_parameter_and_is_a_list_as_result(
         return iter([FILE])
 
     assert content(task(pages).submit().result()) == content([FILE])
-    with pytest.raises(TypeError, match="needs a list"):
+    with pytest.raises(TypeError, match="must use a list"):
         function_of("a: Iterable[Choices]")
 
 
@@ -306,7 +306,7 @@ def test_submitter_cannot_name_a_file_of_the_worker(
     payload = encode({"number": 1, "value": value})
     if as_form:
         payload.media_type = ARGUMENTS
-    with pytest.raises(Mismatch, match="never the name"):
+    with pytest.raises(Mismatch, match="not a file name"):
         Signature(read).call(_in_memory(payload), tmp_path)
 
 
@@ -318,7 +318,7 @@ def test_worker_cannot_name_a_file_of_the_submitter() -> None:
     def lie() -> list[Path]:
         return [NAME]  # type: ignore[list-item]
 
-    with pytest.raises(GrapevineError, match="never the name"):
+    with pytest.raises(GrapevineError, match="not a file name"):
         task(lie).submit().result()
 
 
@@ -423,19 +423,19 @@ def test_plain_form_fills_the_parameters(parameters: str, fields: Any, expected:
     ("parameters", "payload", "error"),
     [
         ("", encode({"a": 1}), "a: The task has no such parameter"),
-        ("", encode(1), "no such value"),
+        ("", encode(1), "does not accept this value"),
         ("a: int, b: int = 1", encode({"a": 1, "c": 1}), "c: The task has no such parameter"),
         ("a: dict, b: int = 1", encode({"a": {}, "c": 1}), "c: The task has no such parameter"),
-        ("a: Path, b: int = 1", encode({"a": NAME}), "never the name"),
+        ("a: Path, b: int = 1", encode({"a": NAME}), "not a file name"),
         ("a: int, b: int", encode({"b": 1}), "a: The argument is missing"),
         ("a: int", encode(1.5), "integer"),
         ("a: Path", plain_form(("a", UPLOAD), ("c", "1")), "c: The task has no such parameter"),
-        ("a: Path", plain_form(("a", NAME)), "never the name"),
-        ("a: list[Path]", plain_form(("a", f'["{NAME}"]')), "never the name"),
+        ("a: Path", plain_form(("a", NAME)), "not a file name"),
+        ("a: list[Path]", plain_form(("a", f'["{NAME}"]')), "not a file name"),
         ("a: Path", plain_form(("a", UPLOAD), ("a", UPLOAD)), "path"),
         ("a: str", plain_form(("a", UPLOAD)), "string"),
-        ("a", Body(JSON, [b'{"a": 1}'], files={("a",): encode(FILE)}), "no place"),
-        ("a", Body(JSON, [b"{}"], files={("..", "a"): encode(FILE)}), "no place"),
+        ("a", Body(JSON, [b'{"a": 1}'], files={("a",): encode(FILE)}), "no matching null"),
+        ("a", Body(JSON, [b"{}"], files={("..", "a"): encode(FILE)}), "no matching null"),
         ("a", Body("application/json", [b"[" * 100_000]), "not JSON"),
     ],
 )
@@ -505,14 +505,14 @@ def test_open_file_at_its_end_is_refused_unless_it_is_empty() -> None:
     file = io.BytesIO()
     assert mirror_of(bytes).submit(file).result() == b""
     file.write(b"report")
-    with pytest.raises(ValueError, match="at its end"):
+    with pytest.raises(ValueError, match="at EOF"):
         mirror_of(Any).submit([file])
-    with pytest.raises(JobFailed, match="at its end"):
+    with pytest.raises(JobFailed, match="at EOF"):
         task(name="report")(lambda: file).submit().result()
 
 
 def test_keyword_cannot_replace_a_positional_argument() -> None:
-    with pytest.raises(TypeError, match="also a parameter"):
+    with pytest.raises(TypeError, match="clashes with a parameter"):
         function_of("a, /, **more").payload(1, a=2)
 
 

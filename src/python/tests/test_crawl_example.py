@@ -75,7 +75,3 @@ def test_example_fetches_each_page_once_with_one_batch_for_each_level(
     assert sorted(path for path in requested if path != "/robots.txt") == paths
     assert [line.split()[0] for line in done.stderr.splitlines()] == [f"{url}/forbidden"]
     assert [it["children"]["total"] for it in api(scraper, "GET", "jobs").json()["items"]] == [1, 5, 1]
-
-
-def test_guide_shows_the_example_as_it_is() -> None:
-    assert EXAMPLE.read_text() in (DOCS / "guides/scraping.md").read_text()

@@ -27,7 +27,7 @@ def test_alternatives_of_a_recursive_union_do_not_double_at_each_level() -> None
 
     tracemalloc.start()
     try:
-        with pytest.raises(Mismatch, match="never the name"):
+        with pytest.raises(Mismatch, match="not a file name"):
             decoder.decode(value, "picture", is_json=True)
         _, peak_bytes = tracemalloc.get_traced_memory()
     finally:
@@ -36,5 +36,5 @@ def test_alternatives_of_a_recursive_union_do_not_double_at_each_level() -> None
 
 
 def test_long_key_is_cut_before_it_becomes_part_of_the_names_below_it() -> None:
-    with pytest.raises(Mismatch, match=r"^files\.n{194}\.0: A Path takes"):
+    with pytest.raises(Mismatch, match=r"^files\.n{194}\.0: A Path requires"):
         Decoder(dict[str, list[Path]]).decode({"n" * 50_000: ["/etc/passwd"]}, "files", is_json=True)

@@ -53,7 +53,7 @@ def test_download_that_fails_leaves_the_earlier_file(
     (tmp_path / "out").write_text("earlier")
     cut_downloads(monkeypatch, 3)
     monkeypatch.setattr("grapevine._async_client.RETRY_SECONDS", 0)
-    with pytest.raises(GrapevineError, match="broke: cut"):
+    with pytest.raises(GrapevineError, match="was lost: cut"):
         job.save(tmp_path / "out")
     assert [it.read_text() for it in tmp_path.iterdir()] == ["earlier"]
 

@@ -109,7 +109,7 @@ def test_job_gets_the_arguments_of_a_direct_call_or_is_refused(call: Any) -> Non
     for way, (function, argument, named, run_job) in ways.items():
         seen.clear()
         if Refund(1) in (value, *named.values()):
-            with pytest.raises((ValueError, JobFailed), match="would arrive as a Charge"):
+            with pytest.raises((ValueError, JobFailed), match="would be decoded as a Charge"):
                 run_job()
         else:
             function(argument, **named)

@@ -159,9 +159,9 @@ def test_name_in_a_result_is_checked_and_its_link_is_ignored(client: Client, tmp
 @pytest.mark.parametrize(
     ("change", "error"),
     [
-        ({"gone": True}, "Retention has deleted"),
+        ({"gone": True}, "deleted by the retention policy"),
         ({"digest": "../log"}, "malformed"),
-        ({"place": "/2"}, "no place"),
+        ({"place": "/2"}, "no matching null"),
     ],
 )
 def test_unavailable_file_is_an_error_and_leaves_no_other_behind(
@@ -212,7 +212,7 @@ def test_file_that_grows_during_its_upload_is_named(
             os.truncate(file, size + 1)
 
     connections_of(client).event_hooks["request"].append(grow)
-    with pytest.raises(ValueError, match="growing.log has changed while it was sent"):
+    with pytest.raises(ValueError, match="growing.log changed while it was being sent"):
         client.submit("mirror", file if is_lone else [file])
 
 

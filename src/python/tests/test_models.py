@@ -77,7 +77,7 @@ def test_model_that_would_change_is_refused(annotation: Any, value: Any) -> None
         return value
 
     send.__annotations__ = dict.fromkeys(("first", "second", "return"), annotation)
-    sender, error = task(send), "would arrive as|would be lost"
+    sender, error = task(send), "would be decoded as|would be lost"
     calls: list[Any] = [
         sender.submit,
         sender.job,
@@ -95,12 +95,12 @@ def test_model_that_would_change_is_refused(annotation: Any, value: Any) -> None
 
 
 def test_long_key_is_cut_in_the_name_of_a_model_that_is_refused() -> None:
-    with pytest.raises(ValueError, match=r"\.n{1,200}\.0: a Refund would arrive as a Charge"):
+    with pytest.raises(ValueError, match=r"\.n{1,200}\.0: a Refund would be decoded as a Charge"):
         arrival(dict[str, list[Charge | Refund]], {"n" * 5_000: [Refund(1)]})
 
 
 def test_model_without_an_annotation_is_refused_as_argument_and_is_json_as_result() -> None:
-    with pytest.raises(ValueError, match="a Charge would arrive as a dict"):
+    with pytest.raises(ValueError, match="a Charge would be decoded as a dict"):
         arrival(Any, iter([Charge(1)]))
     result: Any = task(name="charge")(lambda: Charge(1)).submit().result()
     assert result == {"order": 1}

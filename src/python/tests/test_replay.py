@@ -62,5 +62,5 @@ def test_error_of_a_tree_names_the_part_whose_replay_raises_here(client: Client,
     assert client.job(part).state()["workerName"] in str(failed.value)
     with pytest.raises(BadInput, match="empty"):
         read_page.replay(part)
-    with pytest.raises(GrapevineError, match="is of the task read-page"):
+    with pytest.raises(GrapevineError, match="belongs to the task read-page"):
         invert.replay(part)

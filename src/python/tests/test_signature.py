@@ -51,7 +51,7 @@ def test_repeated_field_has_objects_as_json_but_names_no_local_file(tmp_path: Pa
         return boxes
 
     assert call(crop, tmp_path, boxes=['{"x": 1}', '{"x": 2}']) == [{"x": 1}, {"x": 2}]
-    with pytest.raises(Mismatch, match="never the name"):
+    with pytest.raises(Mismatch, match="not a file name"):
         call(crop, tmp_path, boxes="{}", masks='{"a": "/etc/passwd"}')
 
 

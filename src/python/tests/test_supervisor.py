@@ -429,7 +429,7 @@ def test_failed_reload_keeps_the_old_code(start: Start) -> None:
     assert "OSError" in news["failure"] and "password" not in news["failure"]
     supervisor.expect("The old code keeps running")
     supervisor.reload(SCRIPT.replace("def script", "def renamed"))
-    supervisor.expect("needs a restart")
+    supervisor.expect("requires a restart")
     run(supervisor, "os._exit(1)")
     assert run(supervisor, "return VERSION").result == "old"
 

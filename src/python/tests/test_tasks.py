@@ -23,7 +23,7 @@ def test_submit_and_result_have_the_types_of_the_function(inline: list[Any]) -> 
         repeat.submit(1).result()  # type: ignore[arg-type]
     with pytest.raises(TypeError, match="colour"):
         repeat.submit("a", colour=1)  # type: ignore[call-arg]
-    with pytest.raises(TypeError, match="retries is no option"):
+    with pytest.raises(TypeError, match="retries is not a job option"):
         repeat.options(retries=1)  # type: ignore[call-arg]
     assert [(it["type"], it["status"]) for it in inline] == [("repeat", "SUCCEEDED"), ("repeat", "FAILED")]
 
@@ -64,7 +64,7 @@ def test_result_that_contradicts_its_annotation_is_an_error() -> None:
     def count() -> int:
         return 1.5  # type: ignore[return-value]
 
-    with pytest.raises(GrapevineError, match="not as declared"):
+    with pytest.raises(GrapevineError, match="does not match the declared type"):
         count.submit().result()
 
 
@@ -75,9 +75,9 @@ def test_underscores_of_a_given_name_become_hyphens() -> None:
 @pytest.mark.parametrize("name", ["timeout", "attempt_timeout", "delay", "priority"])
 def test_number_is_refused_where_an_option_is_a_text(name: str) -> None:
     options: dict[str, Any] = {name: 30}
-    with pytest.raises(TypeError, match=f"^{name} is no number"):
+    with pytest.raises(TypeError, match=f"^{name} must be a string .* not a number"):
         task(name="declared", **options)(lambda: None)
-    with pytest.raises(TypeError, match=f"^{name} is no number"):
+    with pytest.raises(TypeError, match=f"^{name} must be a string .* not a number"):
         task(name="submitted")(lambda: None).options(**options)
 
 
@@ -133,7 +133,7 @@ def test_option_or_payload_that_a_call_would_drop_is_refused(inline: list[Any]) 
         list(client.map(echo.options(idempotency_key="a"), [1]))
     with pytest.raises(TypeError, match="for a single job"):
         client.schedule("daily", "0 3 * * *", echo, idempotency_key="a")
-    with pytest.raises(TypeError, match="another client"):
+    with pytest.raises(TypeError, match="different client"):
         client.submit(echo.options(client=Client("http://elsewhere.invalid")), 1)
     with pytest.raises(TypeError, match="either a payload"):
         client.submit(echo, 1, payload_from="a")

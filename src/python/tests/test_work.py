@@ -147,7 +147,7 @@ def test_worker_joins_reloads_drains_hands_back_and_leaves_no_process(
         assert client.submit("remote").result(PATIENCE) == "new"
 
         worker.process.terminate()
-        worker.expect("waits for the running jobs to end")
+        worker.expect("waiting for running jobs to finish")
         short_waiter.release()
         assert short.result(PATIENCE) == "old"
         assert long.state()["status"] == "RUNNING"

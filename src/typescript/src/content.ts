@@ -1,24 +1,24 @@
 /**
- * Turns values into payloads, and results into values. A value arrives whole, or is refused.
+ * Encodes values as payloads and decodes results. A value that would lose data is rejected.
  *
- * A value with files is sent as multipart/form-data: the part `$` has it as JSON with null in the place of each file,
- * and each further part is a file that is named after its place, such as `pages/0`. It comes back as that JSON with a
- * list of its files, or as raw content if it is a lone file.
+ * A value with files is sent as multipart/form-data. The part `$` contains the value as JSON, with null in place of
+ * each file. Each following part is a file, named after its place in the value, such as `pages/0`. A result is returned
+ * as such JSON with a list of its files, or as raw content if it is a single file.
  */
 
 export const BINARY = 'application/octet-stream';
-/** Files up to this size are sent without asking whether the peer has them. */
+/** Files up to this size are uploaded without checking whether the peer already has them. */
 export const SMALL_BYTES = 64 << 10;
-const HASHED_AT_ONCE = 4 << 20;
+const HASH_CHUNK_BYTES = 4 << 20;
 const MAX_HASHED_IN_MEMORY = 256 << 20;
 const PARALLEL_DOWNLOADS = 4;
-/** The file name of bytes that were no file. */
+/** The file name used for unnamed bytes. */
 const NAMELESS = 'bytes';
 
 export interface Payload {
-  /** JSON, or raw bytes that are no file. */
+  /** JSON, or raw bytes without a file name. */
   body: string | Blob;
-  /** The files by the names of their parts. That of a lone file is `$`. */
+  /** The files, keyed by part name. If the whole payload is a single file, its key is `$`. */
   files: Map<string, Blob>;
 }
 
@@ -30,22 +30,26 @@ export interface FileEntry {
   mediaType: string;
   size: number;
   digest: string;
-  /** Whether retention has deleted it. */
+  /** Whether the retention policy has deleted the file. */
   gone?: boolean;
 }
 
-/** Returns the text of plain JSON, or else a payload for {@link pack}. Throws a `TypeError` at a loss. */
+/**
+ * Returns a JSON string, or a payload for {@link pack} if there is binary content. Throws a `TypeError` if encoding
+ * would lose data.
+ */
 export function encode(value: unknown): string | Payload {
   const files = new Map<string, Blob>();
   const text = JSON.stringify(withoutFiles(value ?? null, [], files));
   const lone = files.get('$');
-  // Large bytes become a file, so that they can be referred to. The peer would not read JSON or a form within a file.
+  // Large byte arrays are sent as files, so that they can be referenced by digest. JSON and forms stay raw, because the
+  // peer does not parse files.
   const isRaw = lone && !('name' in lone) && (lone.size <= SMALL_BYTES || /[/+]json\s*(;|$)|^multipart\//.test(lone.type));
   if (isRaw) return { body: lone, files: new Map() };
   return files.size === 0 ? text : { body: text, files };
 }
 
-/** Makes the body of a request. The digests in `references` are sent in place of their files. */
+/** Builds a request body. The digests in `references` are sent in place of their files. */
 export function pack({ body, files }: Payload, references = new Map<Blob, string>()): { body: Blob; headers: Record<string, string> } {
   if (typeof body !== 'string') return { body, headers: { 'Content-Type': body.type || BINARY } };
   const boundary = crypto.randomUUID();
@@ -60,7 +64,7 @@ export function pack({ body, files }: Payload, references = new Map<Blob, string
   };
 }
 
-/** Reads a result: JSON as a value with a `File` in the place of each file, and anything else as a `Blob`. */
+/** Decodes a result. JSON becomes a value with a `File` in place of each file, and other content a `Blob`. */
 export async function decode(response: Response, download: (file: FileEntry) => Promise<Response>): Promise<unknown> {
   const type = response.headers.get('Content-Type')?.split(';')[0].trim().toLowerCase();
   if (type === 'application/json' || type === 'application/vnd.grapevine.fields+json') return parse(await response.text());
@@ -73,7 +77,7 @@ export async function decode(response: Response, download: (file: FileEntry) => 
       put(json, steps, asFile(await (await download(file)).blob(), file.name, file.mediaType));
     }
   };
-  // Emptying the list keeps further downloads from starting after a failure.
+  // Emptying the list prevents new downloads from starting after a failure.
   await Promise.all(Array.from({ length: PARALLEL_DOWNLOADS }, work)).finally(() => files.splice(0));
   return json;
 }
@@ -87,7 +91,7 @@ function decodeForm(form: FormData): unknown {
 
 function put(value: unknown, steps: string[], file: File): void {
   const own = (parent: any, step: string) => (Object.hasOwn(parent ?? {}, step) ? parent[step] : undefined);
-  if (steps.reduce(own, value) !== null) throw new TypeError(`The file ${file.name} has no place in the result.`);
+  if (steps.reduce(own, value) !== null) throw new TypeError(`The file ${file.name} has no matching null in the result.`);
   steps.slice(0, -1).reduce(own, value)[steps.at(-1)!] = file;
 }
 
@@ -95,7 +99,7 @@ export function asFile(content: Blob, name: string, type = content.type): File {
   return new File([content], baseName(name), { type });
 }
 
-/** Whether parsing may have rounded a whole number in this value. */
+/** Whether JSON parsing may have rounded an integer in this value. */
 export function mayBeRounded(value: unknown): boolean {
   if (typeof value === 'number') return Math.abs(value) > Number.MAX_SAFE_INTEGER;
   return typeof value === 'object' && value !== null && Object.values(value).some(mayBeRounded);
@@ -105,7 +109,7 @@ function parse(text: string): any {
   const value = JSON.parse(text);
   const numbers = mayBeRounded(value) ? text.replace(/\\./g, '').replace(/"[^"]*"/g, '').match(/[-+.\deE]+/g) : null;
   const rounded = numbers?.find(number => /^-?\d+$/.test(number) && !Number.isSafeInteger(Number(number)));
-  if (rounded) throw new RangeError(`The result has the number ${rounded}, which JavaScript would round. Read it with download().`);
+  if (rounded) throw new RangeError(`The result contains the number ${rounded}, which JavaScript would round. Read it with download().`);
   return value;
 }
 
@@ -122,7 +126,7 @@ function withoutFiles(value: any, place: string[], files: Map<string, Blob>): un
   if (typeof value?.toJSON === 'function' && value.toJSON() !== null) return withoutFiles(value.toJSON(), place, files);
   if (Object.prototype.toString.call(value) !== '[object Object]' || Symbol.iterator in value || Symbol.asyncIterator in value) {
     const what = typeof value === 'object' ? value.constructor?.name : typeof value === 'number' ? value : typeof value;
-    throw new TypeError(`${['payload', ...place].join('.')} cannot be sent, because JSON has no ${what}.`);
+    throw new TypeError(`${['payload', ...place].join('.')} cannot be sent, because JSON cannot represent ${what}.`);
   }
   const members = Object.entries(value).filter(([, member]) => member !== undefined);
   return Object.fromEntries(members.map(([name, member]) => [name, withoutFiles(member, [...place, name], files)]));
@@ -133,19 +137,19 @@ function asBlob(value: unknown): Blob | null {
   return value instanceof Blob ? value : null;
 }
 
-/** Makes an untrusted name safe to join with a folder, by the same rules as the peer. */
+/** Sanitizes an untrusted file name so that it is safe to join to a folder, using the peer's rules. */
 function baseName(path: string): string {
   const characters = [...path.split(/[/\\]/).at(-1)!.replace(/[\p{Cc}\p{Cs}<>:"|?*]/gu, '_')].slice(-200);
   while (new TextEncoder().encode(characters.join('')).length > 200) characters.shift();
   return characters.join('').replace(/^\.{0,2}$/, 'file');
 }
 
-/** A `Blob` of a file on the disk can no longer be read once that file has changed. */
+/** Whether the file behind a `Blob` has been modified, which makes the `Blob` unreadable. */
 export function hasChanged(file: Blob): Promise<boolean> {
   return file.slice(0, 1).arrayBuffer().then(() => false, () => true);
 }
 
-/** A `Blob` never changes, so one that many jobs share is hashed once. */
+/** Cached digests. A `Blob` is immutable, so one that many jobs share is hashed only once. */
 const digests = new WeakMap<Blob, Promise<string | null>>();
 
 /** Returns the SHA-256, or null if the file is too large for Web Crypto, which cannot hash a stream. */
@@ -157,8 +161,8 @@ export function digestOf(file: Blob): Promise<string | null> {
 async function sha256(file: Blob): Promise<string | null> {
   const hash = (globalThis as any).process?.getBuiltinModule?.('node:crypto')?.createHash('sha256');
   if (hash) {
-    for (let start = 0; start < file.size; start += HASHED_AT_ONCE) {
-      hash.update(new Uint8Array(await file.slice(start, start + HASHED_AT_ONCE).arrayBuffer()));
+    for (let start = 0; start < file.size; start += HASH_CHUNK_BYTES) {
+      hash.update(new Uint8Array(await file.slice(start, start + HASH_CHUNK_BYTES).arrayBuffer()));
       await new Promise((globalThis as any).setImmediate); // Reading a blob in memory never yields to the event loop.
     }
     return hash.digest('hex');

@@ -1,4 +1,4 @@
-/** A client of Grapevine's REST API. It needs only `fetch`. */
+/** A client for Grapevine's REST API. It depends only on `fetch`. */
 
 import { asFile, BINARY, decode, digestOf, encode, type FileEntry, hasChanged, mayBeRounded, pack, type Payload, SMALL_BYTES } from './content.js';
 // `npm run build` generates this module from the OpenAPI contract.
@@ -13,11 +13,11 @@ const BULK_LENGTH = 4 << 20;
 const DIGESTS_PER_CALL = 1000;
 const MAX_INLINE_BYTES = 8 << 20;
 
-/** The options of a job, as in the REST API. Durations are texts such as `30s` or `PT30S`. */
+/** Job options, as in the REST API. Durations are strings such as `30s` or `PT30S`. */
 export type JobOptions = Omit<components['schemas']['JobSubmission'], 'type' | 'payload' | 'payloadFrom'>;
 
 export interface SubmitOptions extends JobOptions {
-  /** The same key gives the same job, also after a restart of your program. */
+  /** Submitting again with the same key returns the same job, even after your program restarts. */
   idempotencyKey?: string;
 }
 
@@ -28,11 +28,11 @@ export interface Progress {
 
 export interface WaitOptions {
   onProgress?: (progress: Progress) => void;
-  /** Ends the wait, but does not cancel the job. */
+  /** Aborts the wait, but does not cancel the job. */
   signal?: AbortSignal;
 }
 
-/** The main members of a job in the REST API. */
+/** The main fields of a job in the REST API. */
 export interface JobState {
   id: string;
   type: string;
@@ -45,16 +45,16 @@ export interface JobState {
   children: { total: number; running: number; succeeded: number; failed: number; lastStep: string | null } | null;
   finishedAt: string | null;
   waitsFor: string | null;
-  /** The cause of that wait as a code, such as `NO_WORKER`. */
+  /** Why the job is waiting, as a code such as `NO_WORKER`. */
   waitCause: string | null;
   progress: Progress | null;
   attempts: { number: number; workerName: string | null; detail: string; stackTrace: string | null }[];
   failure: { code: string; detail: string; retryable: boolean; job?: string; stackTrace?: string } | null;
-  /** `files` has the first 100 files, in whose places `json` has null. */
+  /** `files` lists the first 100 files. `json` contains null in place of each file. */
   result: { mediaType: string | null; size: number; json: unknown; files?: FileEntry[]; gone?: boolean } | null;
 }
 
-/** A call has failed. `status` is its HTTP status, if the peer has refused it. */
+/** A request failed. `status` is the HTTP status, if the peer sent an error response. */
 export class GrapevineError extends Error {
   override name = 'GrapevineError';
   /** The type of the peer's problem details (RFC 9457). */
@@ -65,12 +65,14 @@ export class GrapevineError extends Error {
   }
 }
 
-/** A job has ended without a result. */
+/** A job finished without a result. */
 export class JobFailed extends GrapevineError {
   override name = 'JobFailed';
-  /** The worker's last stack trace, or an empty text. For a split job, it is that of the part which has failed. */
+  /**
+   * The last stack trace from the worker, or an empty string. If the job fanned out, this is the failed child's trace.
+   */
   readonly trace: string;
-  /** The id of that part, or else of the job itself. */
+  /** The id of the child that failed, or of the job itself if no child did. */
   readonly failedJob: string;
 
   constructor(readonly job: JobState) {
@@ -82,14 +84,14 @@ export class JobFailed extends GrapevineError {
 }
 
 /**
- * Submits jobs to a peer. While the peer is away or busy, a call is repeated for a minute, and then throws a
- * {@link GrapevineError}. A submission keeps its idempotency key meanwhile, so it stays one job.
+ * Submits jobs to a peer. While the peer is unreachable or busy, a request is retried for one minute, and then throws a
+ * {@link GrapevineError}. Retries reuse the idempotency key, so they never create a duplicate job.
  */
 export class Client {
   readonly url: string;
   readonly #key: string | undefined;
 
-  /** The defaults are GRAPEVINE_URL and GRAPEVINE_KEY, and then http://localhost:8080. */
+  /** `url` defaults to GRAPEVINE_URL or else http://localhost:8080, and `key` defaults to GRAPEVINE_KEY. */
   constructor({ url, key }: { url?: string; key?: string } = {}) {
     const env = (globalThis as { process?: { env: Record<string, string | undefined> } }).process?.env;
     this.url = (url || env?.GRAPEVINE_URL || 'http://localhost:8080').replace(/\/+$/, '');
@@ -97,9 +99,9 @@ export class Client {
   }
 
   /**
-   * Submits a job. The content of a `Blob`, an `ArrayBuffer` or a `Uint8Array` is sent, also from within other values.
-   * A `File` keeps its name. More than 64 KiB are not sent if the peer already has them from this client.
-   * Throws a `TypeError` for a payload that would not arrive whole, such as a `Map` or NaN.
+   * Submits a job. The content of any `Blob`, `ArrayBuffer` or `Uint8Array` in the payload is uploaded, even if nested.
+   * A `File` keeps its name. A file larger than 64 KiB is not uploaded again if the peer already has it from this
+   * client. Throws a `TypeError` for a payload that cannot be encoded without loss, such as a `Map` or NaN.
    */
   async submit<Result = unknown>(type: string, payload: unknown = null, options: SubmitOptions = {}): Promise<Job<Result>> {
     const { idempotencyKey, ...rest } = options;
@@ -121,7 +123,7 @@ export class Client {
     } catch (error) {
       for (const file of payload.files.values()) {
         if (await hasChanged(file)) {
-          throw new TypeError(`${(file as File).name ?? 'A file'} has changed while it was sent. Finish writing it first.`, { cause: error });
+          throw new TypeError(`${(file as File).name ?? 'A file'} changed while it was being sent. Finish writing it first.`, { cause: error });
         }
       }
       if (!(error instanceof GrapevineError && error.problem?.endsWith('unknown-file'))) throw error;
@@ -130,8 +132,8 @@ export class Client {
   }
 
   /**
-   * Returns the digests of the files that a submission need not contain, because the peer has them. A very large file is
-   * uploaded first, so that a repeated submission does not send it again.
+   * Returns the digests of the files that the peer already has, which the submission can omit. Very large files are
+   * uploaded separately first, so that a retried submission does not resend them.
    */
   async #references(files: Iterable<Blob>): Promise<Map<Blob, string>> {
     const uses = new Map<string, Blob[]>();
@@ -154,7 +156,7 @@ export class Client {
     return new Map([...uses].flatMap(([digest, equal]) => equal.map(file => [file, digest] as const)));
   }
 
-  /** Submits a job for each payload, hundreds in one call. If a call fails, the earlier jobs stay. */
+  /** Submits one job per payload, hundreds per request. If a request fails, earlier jobs remain. */
   async submitMany<Result = unknown>(type: string, payloads: Iterable<unknown>, options: JobOptions = {}): Promise<Job<Result>[]> {
     const jobs: Job<Result>[] = [];
     const bodies: string[] = [];
@@ -194,45 +196,45 @@ export class Client {
     await this.request(`schedules/${encodeURIComponent(name)}`, { method: 'DELETE' });
   }
 
-  /** Returns the job with this id, without asking the peer. */
+  /** Returns a handle for the job with this id, without contacting the peer. */
   job<Result = unknown>(id: string): Job<Result> {
     return new Job(this, id);
   }
 
-  /** Makes any call below `/api/v1/` that is safe to repeat, and returns its successful response. */
+  /** Sends a request to a path under `/api/v1/` and returns the successful response. It must be safe to retry. */
   async request(path: string, init: RequestInit = {}): Promise<Response> {
     const url = new URL(`${this.url}/api/v1/${path}`);
     const headers = new Headers(init.headers);
     if (this.#key) headers.set('Authorization', `Bearer ${this.#key}`);
     let deadline: number | undefined;
-    for (let pause = 200; ; pause = Math.min(2 * pause, 5000)) {
+    for (let backoff = 200; ; backoff = Math.min(2 * backoff, 5000)) {
       let error: GrapevineError;
       try {
         const response = await fetch(url, { ...init, headers });
         if (response.ok) return response;
         const problem = await response.json().catch(() => null);
-        error = new GrapevineError(problem?.detail ?? `${url} answered ${response.status}.`, response.status);
+        error = new GrapevineError(problem?.detail ?? `${url} returned HTTP ${response.status}.`, response.status);
         error.problem = problem?.type;
-        pause = 1000 * Number(response.headers.get('Retry-After')) || pause;
+        backoff = 1000 * Number(response.headers.get('Retry-After')) || backoff;
       } catch (cause) {
         init.signal?.throwIfAborted();
-        if ((cause as { cause?: Error }).cause?.name === 'NotReadableError') throw cause; // The fault is in a file.
+        if ((cause as { cause?: Error }).cause?.name === 'NotReadableError') throw cause; // A local file is unreadable.
         error = new GrapevineError(`The peer at ${this.url} cannot be reached.`, undefined, { cause });
       }
       deadline ??= Date.now() + RETRY_MILLIS;
-      if ((error.status && !TEMPORARY.includes(error.status)) || Date.now() + pause > deadline) throw error;
-      await sleep(pause, init.signal);
+      if ((error.status && !TEMPORARY.includes(error.status)) || Date.now() + backoff > deadline) throw error;
+      await sleep(backoff, init.signal);
     }
   }
 }
 
-/** A job that was submitted. If it has been retried, its methods follow it to the latest retry. */
+/** A submitted job. If the job has been retried, these methods apply to the latest retry. */
 export class Job<Result = unknown> {
   readonly #client: Client;
-  /** The id of the latest retry that is known. */
+  /** The id of the latest known retry of this job. */
   #latest: string;
 
-  /** @param duplicate Whether the job existed already: by its key, or because the client had to repeat the call. */
+  /** @param duplicate Whether the job already existed, because its key was used before or the request was retried. */
   constructor(client: Client, readonly id: string, readonly duplicate = false) {
     this.#client = client;
     this.#latest = id;
@@ -246,7 +248,7 @@ export class Job<Result = unknown> {
     return this.#state();
   }
 
-  /** Yields the states of the children that exist so far, with the last step, the newest first. */
+  /** Yields the states of the children created so far, including the last step, newest first. */
   async *children(): AsyncGenerator<JobState> {
     const parameters = new URLSearchParams({ parent: (await this.#state()).id, limit: '200' });
     for (;;) {
@@ -258,8 +260,8 @@ export class Job<Result = unknown> {
   }
 
   /**
-   * Submits a job whose payload is the result of this one, without waiting for that. If this job fails, the new one is
-   * cancelled, and its `result` throws the error of this one.
+   * Submits a job whose payload is this job's result, without waiting for that result. If this job fails, the new job
+   * is cancelled, and its `result` throws this job's error.
    */
   async pipe<Next = unknown>(type: string, { idempotencyKey, ...rest }: SubmitOptions = {}): Promise<Job<Next>> {
     await this.#state();
@@ -269,8 +271,9 @@ export class Job<Result = unknown> {
   }
 
   /**
-   * Waits for the result, which is a value with a `File` in the place of each file, or a `Blob` for raw bytes. Throws
-   * {@link JobFailed} if there is none, and a {@link GrapevineError} with the status 410 if retention has deleted a file.
+   * Waits for the result, which is a value with a `File` in place of each file, or a `Blob` for raw bytes. Throws
+   * {@link JobFailed} if the job ends without a result, and a {@link GrapevineError} with status 410 if the retention
+   * policy has deleted a file.
    */
   async result(options: WaitOptions = {}): Promise<Result> {
     const { result } = await this.#awaitSuccess(options);
@@ -282,8 +285,8 @@ export class Job<Result = unknown> {
   }
 
   /**
-   * Waits as {@link result} does, and returns a response from which a large result can be streamed. For a value with
-   * files within it, the response has `{ json, files }`. Pass one of those entries as `file` to stream that file.
+   * Waits like {@link result}, and returns a response from which a large result can be streamed. For a value with
+   * embedded files, the response body is `{ json, files }`. Pass an entry of `files` as `file` to stream that file.
    */
   async download({ file, ...options }: WaitOptions & { file?: FileEntry } = {}): Promise<Response> {
     await this.#awaitSuccess(options);
@@ -291,15 +294,15 @@ export class Job<Result = unknown> {
   }
 
   async #file({ name, digest, gone }: FileEntry, signal?: AbortSignal): Promise<Response> {
-    if (gone) throw new GrapevineError(`Retention has deleted the file ${name} of job ${this.id}. Submit the job again.`, 410);
+    if (gone) throw new GrapevineError(`The file ${name} of job ${this.id} was deleted by the retention policy. Submit the job again.`, 410);
     if (!/^[0-9a-f]{64}$/.test(digest)) throw new GrapevineError(`The file ${name} of job ${this.id} has a malformed digest.`);
     return this.#download(`files/${digest}?name=${encodeURIComponent(name)}`, signal);
   }
 
-  /** Returns a response whose body continues with a range request if the connection breaks. */
+  /** Returns a response whose body resumes with a range request if the connection is lost. */
   async #download(part: string, signal?: AbortSignal): Promise<Response> {
     const [client, path] = [this.#client, `${this.#path}/${part}`];
-    // Any string of a result may look like a link, so files are taken only from the peer's own list.
+    // Any string in a result could look like a link, so only the files that the peer lists are downloaded.
     const headers = { Accept: 'application/vnd.grapevine.files+json, */*;q=0.1' };
     const first = await client.request(path, { signal, headers });
     let reader = first.body!.getReader();
@@ -309,7 +312,7 @@ export class Job<Result = unknown> {
         const next = await reader.read().catch(cause => {
           signal?.throwIfAborted();
           deadline ??= Date.now() + RETRY_MILLIS;
-          if (Date.now() > deadline) throw new GrapevineError(`The download of ${path} keeps breaking off.`, undefined, { cause });
+          if (Date.now() > deadline) throw new GrapevineError(`The download of ${path} was repeatedly interrupted.`, undefined, { cause });
         });
         if (!next) {
           await sleep(200, signal);
@@ -334,7 +337,7 @@ export class Job<Result = unknown> {
     return (await this.#client.request(`${this.#path}/log`)).text();
   }
 
-  /** Yields the log in pieces as it is written, until the job ends. */
+  /** Yields the log in chunks as it is written, until the job finishes. */
   async *followLog(): AsyncGenerator<string> {
     await this.#state();
     const response = await this.#client.request(`${this.#path}/log?follow=true`);
@@ -346,7 +349,7 @@ export class Job<Result = unknown> {
     }
   }
 
-  /** Cancels the job. Returns false if it had ended already. */
+  /** Cancels the job. Returns false if it had already finished. */
   async cancel(): Promise<boolean> {
     const asked = this.#latest;
     try {
@@ -359,7 +362,7 @@ export class Job<Result = unknown> {
     }
   }
 
-  /** Takes the files of this finished job out of the quota, and lets the peer delete them when it needs the room. */
+  /** Frees the quota used by this finished job's files, and lets the peer evict them when it needs disk space. */
   async release(): Promise<void> {
     await this.#state();
     await this.#client.request(`${this.#path}/release`, { method: 'POST' });
@@ -395,8 +398,9 @@ function submission(body: string, key: string = crypto.randomUUID()): RequestIni
 }
 
 /**
- * The options of `fetch` for a body that may be large. Node.js would keep all of it in memory in case of a redirect, and
- * would give the peer only five minutes to store it. Only a dispatcher of undici, its HTTP library, can lift that limit.
+ * Returns the `fetch` options for a possibly large body. By default, Node.js buffers the whole body in case of a
+ * redirect, and waits only five minutes for the response. Only a custom dispatcher for undici, its HTTP library, can
+ * disable that timeout.
  */
 function upload(body: Blob): RequestInit {
   if (body.size <= MAX_INLINE_BYTES) return { body };
@@ -416,7 +420,7 @@ function query({ labels, workers, readers, ...options }: JobOptions): URLSearchP
   return parameters;
 }
 
-/** Ends early at the signal, whose reason the next call then throws. */
+/** Sleeps, but resolves early if the signal aborts. The next request then throws the abort reason. */
 function sleep(millis: number, signal?: AbortSignal | null): Promise<void> {
   return new Promise(resolve => {
     const timer = setTimeout(end, millis);

@@ -127,11 +127,11 @@ test('the list of files in a result is checked', async t => {
   watchFetch(t, path => path.endsWith('/result') && { json, files: [{ ...file, ...change }] });
   assert.equal((await job.result())[0].name, 'run.sh');
   change = { gone: true };
-  await assert.rejects(job.result(), { status: 410, message: /deleted the file a.txt/ });
+  await assert.rejects(job.result(), { status: 410, message: /file a.txt of job .* was deleted/ });
   change = { digest: '../log' };
   await assert.rejects(job.result(), /malformed digest/);
   change = { place: '/__proto__/__proto__' };
-  await assert.rejects(job.result(), /no place/);
+  await assert.rejects(job.result(), /no matching null/);
 });
 
 test('an idempotency key works with a form', async () => {
@@ -315,7 +315,7 @@ for (const [size, isLone] of [[10, true], [10, false], [9 << 20, false]]) {
       appendFileSync(path, 'more');
       return real(...request);
     });
-    await assert.rejects(client.submit('mirror', isLone ? file : [file]), /growing.log has changed while it was sent/);
+    await assert.rejects(client.submit('mirror', isLone ? file : [file]), /growing.log changed while it was being sent/);
   });
 }
 

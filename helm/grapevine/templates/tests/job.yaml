@@ -1,11 +1,11 @@
 {{- $requester := include "grapevine.requester" . | fromYaml }}
 {{- $echo := false }}
 {{- range include "grapevine.pools" . | fromYamlArray }}
-{{- /* A pool with its own image does only its tasks. */}}
+{{- /* A pool with a custom image runs only its own tasks, not echo. */}}
 {{- $echo = or $echo (and (not .image) (or .replicas .autoscaling.enabled) (has "echo" (.workTypes | default (list "echo")))) }}
 {{- end }}
 {{- if $requester.replicas }}
-# For helm test: submits a job and waits for its result. If no worker does echo, it only checks that a requester answers.
+# For helm test: submits a job and waits for its result. If no pool offers echo, it only checks that a requester responds.
 apiVersion: v1
 kind: Pod
 metadata:

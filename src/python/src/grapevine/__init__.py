@@ -1,7 +1,7 @@
 """Tasks and clients for Grapevine, a job queue whose workers can be anywhere.
 
 Mark functions with `task`, serve them with `grapevine work`, and submit jobs with their `submit` method.
-`Client` and `AsyncClient` submit jobs of any type by its name.
+`Client` and `AsyncClient` submit jobs of any work type by name.
 """
 
 from grapevine import testing

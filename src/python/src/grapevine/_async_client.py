@@ -1,4 +1,4 @@
-"""The client of Grapevine's REST API. The blocking `Client` runs the same coroutines."""
+"""The client for Grapevine's REST API. The blocking `Client` runs the same coroutines."""
 
 from __future__ import annotations
 
@@ -69,14 +69,14 @@ DIGESTS_PER_CALL = 1000
 MAX_INLINE_BYTES = 8 << 20
 SLOWEST_BYTES_PER_SECOND = 50_000
 _ANYTHING = Decoder(Any)
-_NO_ROOM = (429, 503)
+_BUSY = (429, 503)
 _WAITS_FOR_DISK_SPACE = ("DISK_FULL", "RETAINED_RESULTS", "OLDER_SPLIT_JOB")
-# Any string of a result may look like a link, so files are taken only from the peer's own list.
+# Any string in a result could look like a link, so only the files that the peer lists are downloaded.
 _LISTED = {"Accept": f"{WITH_FILES}, */*;q=0.1"}
 
 
 class AsyncClient:
-    """A client for asyncio. Its arguments and methods are those of `Client`."""
+    """A client for asyncio, with the same arguments and methods as `Client`."""
 
     def __init__(
         self, url: str | None = None, key: str | None = None, *, timeout: float | None = None
@@ -86,14 +86,14 @@ class AsyncClient:
         self._finds_peer = not url and not key
         self._timeout = timeout
         self._io = Transport(self._url)
-        self._waits_for_room = True
+        self._retries_if_busy = True
 
     @property
     def url(self) -> str:
         return self._url_and_key()[0]
 
     def _url_and_key(self) -> tuple[str, str]:
-        """Looks for the local peer before each call, because a restart changes its token."""
+        """Looks up the local peer before each request, because its token changes on restart."""
         local = _local_peer.find() if self._finds_peer and not Transport.stand_in else None
         return local or (self._url, self._key)
 
@@ -102,7 +102,7 @@ class AsyncClient:
     ) -> AsyncJob[Any]:
         name, options = self._resolve(type, options, is_single=True)
         if (is_piped := options.get("payload_from") is not None) and payload is not None:
-            raise TypeError("A job has either a payload or payload_from.")
+            raise TypeError("Pass either a payload or payload_from, not both.")
         encode_payload = encode if isinstance(type, str) else type._signature().whole_payload
         body = None if is_piped else await self._io.compute(encode_payload, payload)
         key = idempotency_key or (None if isinstance(type, str) else type._key)
@@ -111,14 +111,14 @@ class AsyncClient:
     def _resolve(
         self, type: str | Declared, options: dict[str, Any], is_single: bool = False
     ) -> tuple[str, dict[str, Any]]:
-        """Returns the name of a type, and the options together with those of its task."""
+        """Returns the work type's name, and the given options merged with the task's declared ones."""
         if not is_single and (options.get("idempotency_key") or getattr(type, "_key", None)):
-            raise TypeError("An idempotency_key is for a single job.")
+            raise TypeError("An idempotency_key can only be used for a single job.")
         if isinstance(type, str):
             return type, options
         own = getattr(type._client, "_calls", type._client)
         if own and own._url_and_key() != self._url_and_key():
-            raise TypeError(f"The task {type.name} has another client than this call.")
+            raise TypeError(f"The task {type.name} is bound to a different client than this call.")
         return type.name, combined(type._options, options)
 
     async def submit_many(
@@ -132,8 +132,8 @@ class AsyncClient:
         self, type: str | Declared, payloads: Iterable[Any], **options: Any
     ) -> AsyncGenerator[Any, None]:
         pending = _Pending()
-        impatient = copy.copy(self)
-        impatient._waits_for_room = False
+        fail_fast = copy.copy(self)
+        fail_fast._retries_if_busy = False
         ahead = float(BULK_JOBS)
         calls = self._submissions(type, payloads, options)
         total = len(payloads) if isinstance(payloads, Sized) else None
@@ -145,12 +145,13 @@ class AsyncClient:
                 while (submit := submit or await anext(calls, None)) or pending.jobs:
                     if submit:
                         try:
-                            pending.jobs.extend(await submit(impatient if pending.jobs else self))
+                            pending.jobs.extend(await submit(fail_fast if pending.jobs else self))
                             submit, ahead = None, min(BULK_JOBS, ahead + 1 / (1 + ahead))
                         except GrapevineError as refusal:
-                            if refusal.status not in _NO_ROOM or not pending.jobs:
+                            if refusal.status not in _BUSY or not pending.jobs:
                                 raise
-                            # Only collecting results frees the quota, and each refusal wastes an upload.
+                            # Submit fewer jobs ahead: only collecting results frees quota, and every rejected
+                            # submission wastes an upload.
                             ahead = 0.75 * len(pending.jobs)
                     else:
                         ahead = 0
@@ -162,7 +163,7 @@ class AsyncClient:
             with contextlib.suppress(GrapevineError):
                 for job in pending.jobs:
                     await job.cancel()
-                # The caller has no id of these jobs, whose files would fill its quota for an hour.
+                # The caller has no ids to release these jobs, so their files would use quota for an hour.
                 for job in pending.jobs:
                     await job._release_files()
 
@@ -177,7 +178,7 @@ class AsyncClient:
         **options: Any,
     ) -> None:
         if not isinstance(type, str) and is_model(payload):
-            type._signature().whole_payload(payload)  # This refuses a model that would change.
+            type._signature().whole_payload(payload)  # Raises if the model would not survive encoding.
         type, options = self._resolve(type, options)
         job = {"type": type, "payload": payload, **as_members(options)}
         body = Body(JSON, [to_json({"cron": cron, "zone": zone, "job": job})])
@@ -224,9 +225,9 @@ class AsyncClient:
         return AsyncJob(self, answer["id"], answer.get("duplicate", False), result)
 
     async def _references(self, files: dict[Place, Body], hashed: dict[object, str]) -> dict[Place, str]:
-        """Returns the digests of the files that a submission need not contain, because the peer has them.
+        """Returns the digests of the files that the peer already has, which the submission can omit.
 
-        A very large file is uploaded first, so that a repeated submission does not send it again.
+        Very large files are uploaded separately first, so that a retried submission does not resend them.
         """
         digests = {} if Transport.stand_in else await self._io.compute(_digests, files, hashed)
         uses, missing = Counter(digests.values()), set()
@@ -243,7 +244,7 @@ class AsyncClient:
     async def _submissions(
         self, task: str | Declared, payloads: Iterable[Any], options: dict[str, Any]
     ) -> AsyncIterator[_Submission]:
-        """Yields the calls that submit these payloads through a client. Each may be repeated."""
+        """Yields functions that each submit some of the payloads through a client, and are safe to retry."""
         (type, options), result = self._resolve(task, options), _result_of(task)
         encode_item = encode if isinstance(task, str) else task._signature().payload
         texts: list[bytes] = []
@@ -279,11 +280,14 @@ class AsyncClient:
     async def _send(
         self, method: str, path: str, body: Body | None = None, *, deadline: float = math.inf, **request: Any
     ) -> httpx.Response:
-        """Repeats a call while the peer is away or busy, and raises TimeoutError at the caller's deadline."""
+        """Sends a request, retrying while the peer is unreachable or busy.
+
+        Raises TimeoutError at the caller's deadline.
+        """
         give_up = (
             math.inf if self._timeout is None else time.monotonic() + request.get("wait", 0) + self._timeout
         )
-        pause = 0.1
+        backoff = 0.1
         while True:
             try:
                 url, key = self._url_and_key()
@@ -299,14 +303,12 @@ class AsyncClient:
             now = time.monotonic()
             if self._timeout is not None or deadline == math.inf:
                 give_up = min(give_up, now + (RETRY_SECONDS if self._timeout is None else self._timeout))
-            pause = int(asked) if asked.isdecimal() and int(asked) else min(2 * pause, 5)
-            is_repeated = (
-                self._waits_for_room if error.status in _NO_ROOM else error.status in (None, 502, 504)
-            )
-            if not is_repeated or now + pause > give_up:
+            backoff = int(asked) if asked.isdecimal() and int(asked) else min(2 * backoff, 5)
+            is_repeated = self._retries_if_busy if error.status in _BUSY else error.status in (None, 502, 504)
+            if not is_repeated or now + backoff > give_up:
                 raise error
-            await self._io.sleep(max(0, min(pause, deadline - now)))
-            if now + pause >= deadline:
+            await self._io.sleep(max(0, min(backoff, deadline - now)))
+            if now + backoff >= deadline:
                 raise TimeoutError(str(error)) from error
 
     async def _send_once(
@@ -321,11 +323,11 @@ class AsyncClient:
         wait: float = 0,
         stream: bool = False,
     ) -> httpx.Response:
-        """`wait` is the time in seconds for which the peer may be silent because it has nothing to say."""
+        """Sends one request. `wait` is how many seconds the peer may hold the response (long polling)."""
         seconds = max(0.1, min(120 + wait, until - time.monotonic()))
         headers = dict(headers) | ({"Authorization": f"Bearer {key}"} if key else {})
         headers |= body.headers() if body else {}
-        # The peer answers only after it has stored the body, which takes long with a distant database.
+        # The peer responds only after storing the body, which is slow with a remote database.
         storing = int(headers.get("Content-Length", 0)) // SLOWEST_BYTES_PER_SECOND
         limits = httpx.Timeout(None if seconds == math.inf else seconds + storing, connect=min(10, seconds))
         request = {"method": method, "url": url, "headers": headers, "params": params}
@@ -343,14 +345,14 @@ class AsyncClient:
 
 
 class AsyncJob(Generic[R]):
-    """A job that an `AsyncClient` has submitted. Its attributes and methods are those of `Job`."""
+    """A job submitted by an `AsyncClient`, with the same attributes and methods as `Job`."""
 
     def __init__(
         self, client: AsyncClient, id: str, duplicate: bool = False, result: Decoder = _ANYTHING
     ) -> None:
         self.id, self.duplicate = id, duplicate
         self._client, self._io, self._decoder = client, client._io, result
-        self._latest = id  # This is the id of the latest retry that is known.
+        self._latest = id  # The id of the latest known retry of this job.
         self._may_have_files = True
 
     @property
@@ -411,7 +413,7 @@ class AsyncJob(Generic[R]):
             )
         except Mismatch as error:
             raise GrapevineError(
-                f"Job {self.id} has succeeded, but its result is not as declared: {error}"
+                f"Job {self.id} succeeded, but its result does not match the declared type: {error}"
             ) from None
 
     async def _result_with_files(self, about: Any, parent: str | Path | None, deadline: float) -> Any:
@@ -433,16 +435,16 @@ class AsyncJob(Generic[R]):
             layout.delete_all_but(kept)
 
     async def _download_all(self, layout: Layout, deadline: float) -> Any:
-        """Returns the result with an `Upload` in the place of each file."""
+        """Downloads the result's files, and returns the result with an `Upload` in place of each."""
         path = f"{self._path}/result"
         listing = (await self._client._send("GET", path, deadline=deadline, headers=_LISTED)).json()
         return parse(await self._download_listed(listing, JSON, layout, deadline), layout)
 
     async def _payload(self, type: str, folder: Path) -> Body:
-        """Returns the payload as a worker gets it, with its files below the folder."""
+        """Returns the payload as a worker would receive it, and downloads its files into the folder."""
         state = (await self._client._send("GET", self._path)).json()
         if state["type"] != type:
-            raise GrapevineError(f"Job {self.id} is of the task {state['type']}, and not of {type}.")
+            raise GrapevineError(f"Job {self.id} belongs to the task {state['type']}, not to {type}.")
         body = described_by(await self._download("payload", folder / "payload", math.inf))
         file = (folder / "payload").rename(Layout(folder).new_path(body.name_on_disk))
         if body.essence != WITH_FILES or body.name:
@@ -459,7 +461,9 @@ class AsyncJob(Generic[R]):
             file = Body(entry["mediaType"], [], base_name(entry["name"]))
             if entry.get("gone"):
                 raise GrapevineError(
-                    f"Retention has deleted the file {file.name} of job {self.id}. Submit the job again.", 410
+                    f"The file {file.name} of job {self.id} was deleted by the retention policy."
+                    " Submit the job again.",
+                    410,
                 )
             if not re.fullmatch("[0-9a-f]{64}", entry["digest"]):
                 raise GrapevineError(f"The file {file.name} of job {self.id} has a malformed digest.")
@@ -480,7 +484,7 @@ class AsyncJob(Generic[R]):
         target = Path(file).absolute()
         if _is_composite((await self._await_success(deadline, on_progress))["result"] or {}):
             if (target / "result.json").exists():
-                raise FileExistsError(f"{file} has a result.json already. Delete it, or use another folder.")
+                raise FileExistsError(f"{file} already has a result.json. Delete it, or use another folder.")
             value = await self._download_all(Layout(target), deadline)
             text = json.dumps(value, default=lambda it: it.file.relative_to(target).as_posix())
             await self._io.compute((target / "result.json").write_text, text)
@@ -498,11 +502,11 @@ class AsyncJob(Generic[R]):
     async def _pieces(
         self, part: str, deadline: float, headers: httpx.Headers | None = None
     ) -> AsyncGenerator[bytes, None]:
-        """Yields a result, a payload or a file, and continues with a range request if the connection breaks.
+        """Yields a result, payload or file in chunks, resuming with a range request after a disconnect.
 
-        The headers of the response are added to the given ones.
+        If `headers` is given, the response headers are added to it.
         """
-        patience = RETRY_SECONDS if self._client._timeout is None else self._client._timeout
+        retry_seconds = RETRY_SECONDS if self._client._timeout is None else self._client._timeout
         position, give_up = 0, math.inf
         while True:
             rest = {"Range": f"bytes={position}-"} if position else {}
@@ -517,7 +521,7 @@ class AsyncJob(Generic[R]):
                             position, give_up = at, math.inf
                     return
                 except httpx.TransportError:
-                    give_up = min(give_up, deadline, time.monotonic() + patience)
+                    give_up = min(give_up, deadline, time.monotonic() + retry_seconds)
                     if time.monotonic() >= give_up:
                         raise
             await self._io.sleep(0.2)
@@ -528,7 +532,7 @@ class AsyncJob(Generic[R]):
     async def _download(self, part: str, file: Path, deadline: float) -> httpx.Headers:
         headers = httpx.Headers()
         async with contextlib.aclosing(self._pieces(part, deadline, headers)) as pieces:
-            with _written_whole(file) as output:
+            with _atomic_writer(file) as output:
                 async for piece in pieces:
                     await self._io.compute(output.write, piece)
         return headers
@@ -560,9 +564,9 @@ class AsyncJob(Generic[R]):
         await self._client._send("POST", f"{self._path}/release")
 
     async def _release_files(self) -> None:
-        """Saves the call for a small result, which is in no quota."""
+        """Releases the job, except if its result is small and so does not count against the quota."""
         if self._may_have_files:
-            with contextlib.suppress(GrapevineError):  # The files then leave the quota after an hour.
+            with contextlib.suppress(GrapevineError):  # On failure, the quota is freed after an hour anyway.
                 await self._client._send("POST", f"{self._path}/release")
 
     @contextlib.asynccontextmanager
@@ -571,7 +575,7 @@ class AsyncJob(Generic[R]):
         try:
             yield response
         except httpx.TransportError as broken:
-            raise GrapevineError(f"The connection to {response.url} broke: {broken}") from broken
+            raise GrapevineError(f"The connection to {response.url} was lost: {broken}") from broken
         finally:
             await self._io.release(response)
 
@@ -598,7 +602,7 @@ class AsyncJob(Generic[R]):
 
 
 class _Pending:
-    """The jobs of a `map` whose results were not yielded yet, in order."""
+    """The jobs of a `map` whose results have not been yielded yet, in order."""
 
     def __init__(self) -> None:
         self.jobs: deque[AsyncJob[Any]] = deque()
@@ -618,7 +622,7 @@ class _Pending:
         return await first._result(state)
 
     async def _collect_later_results(self) -> None:
-        """Later results may have taken the room that the first one waits for."""
+        """Fetches and releases later results, which may occupy the disk space that the first job needs."""
         for job in list(self.jobs)[1:]:
             if job.id not in self._early and (state := await job._state())["status"] == "SUCCEEDED":
                 _warn_of_mixed_versions(state)
@@ -627,8 +631,8 @@ class _Pending:
 
 
 @contextlib.contextmanager
-def _written_whole(file: Path) -> Iterator[BinaryIO]:
-    """Opens a file that gets its name only when it is complete. A device or a pipe is written directly."""
+def _atomic_writer(file: Path) -> Iterator[BinaryIO]:
+    """Writes to a temporary file and renames it on success. A device or pipe is written directly."""
     if file.exists() and not file.is_file():
         with file.open("wb") as output:
             yield output
@@ -650,7 +654,7 @@ def _warn_of_mixed_versions(state: Any) -> None:
         if len(counts) > 1:
             versions = ", ".join(f"{count} with {version}" for version, count in counts.items())
             warnings.warn(
-                f"The children of the type {type} of job {state['id']} ran with different code versions:"
+                f"The children of type {type} of job {state['id']} ran with different code versions:"
                 f" {versions}.",
                 RuntimeWarning,
                 stacklevel=2,
@@ -662,11 +666,11 @@ def _result_of(type: str | Declared) -> Decoder:
 
 
 def _digests(files: dict[Place, Body], hashed: dict[object, str]) -> dict[Place, str]:
-    """Hashes the large files. `hashed` remembers the unchanged ones for the further jobs of a `map`."""
+    """Hashes the large files. `hashed` caches the digests of unchanged files across the jobs of a `map`."""
 
     def digest_of(file: Body) -> str:
         (path,) = file.pieces
-        # Timestamps are coarse, so a file that has just changed may change again without a new one.
+        # Timestamps are coarse, so a recently modified file can change again without a new timestamp.
         if isinstance(path, bytes) or (stat := path.stat()).st_ctime > time.time() - 2:
             return file.digest()
         version = path, stat.st_ino, stat.st_size, stat.st_mtime_ns, stat.st_ctime_ns
@@ -676,7 +680,7 @@ def _digests(files: dict[Place, Body], hashed: dict[object, str]) -> dict[Place,
 
 
 def _is_composite(result: Any) -> bool:
-    """Whether the `result` of a job's state is a value with files within it."""
+    """Whether the `result` in a job's state is a JSON value with embedded files."""
     return any(file["place"] for file in result.get("files") or [])
 
 
@@ -700,6 +704,6 @@ def _refusal(response: httpx.Response) -> GrapevineError:
     try:
         detail, problem = response.json()["detail"], str(response.json().get("type", ""))
     except (ValueError, KeyError, TypeError):
-        detail, problem = f"{response.url} answered {response.status_code}.", ""
-    hint = " Set GRAPEVINE_KEY to a key of this peer." if response.status_code == 401 else ""
+        detail, problem = f"{response.url} returned HTTP {response.status_code}.", ""
+    hint = " Set GRAPEVINE_KEY to an API key for this peer." if response.status_code == 401 else ""
     return GrapevineError(detail + hint, response.status_code, problem)

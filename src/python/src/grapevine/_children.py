@@ -1,4 +1,4 @@
-"""Lets a task end with a list of other jobs, which all workers then share."""
+"""Support for `fan_out`, by which a task returns child jobs that any worker can run."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from grapevine._signature import Signature
 
 R = TypeVar("R", covariant=True)
 
-# File times are coarse, so a younger file may change again without getting a new one.
+# File timestamps are coarse, so a file younger than this can change again without a new timestamp.
 _SETTLED_SECONDS = 0.02
 _MAX_HASHED_BYTES = 1 << 20
 
@@ -29,7 +29,7 @@ class Child(Generic[R]):
 
     def __init__(self, entry: tuple[dict[str, Any], Body], signature: Signature, payload: Body) -> None:
         self._entry = entry
-        # A direct call reads the payload too, because the parent may have changed or used up the arguments.
+        # A direct call also decodes the payload, since the parent may have mutated or consumed the arguments.
         self._call = lambda: signature.call(payload, job.folder)()
         self._versions = [
             _Version(it) for it in payload.all_files().values() if isinstance(it.pieces[0], Path)
@@ -37,7 +37,7 @@ class Child(Generic[R]):
 
 
 class _Version:
-    """Notices that a child's file changes before it is sent."""
+    """Detects whether a child's file is modified before it is sent."""
 
     def __init__(self, file: Body) -> None:
         self.path = cast(Path, file.pieces[0])
@@ -45,7 +45,7 @@ class _Version:
         is_young = abs(time.time() - stat.st_ctime) < _SETTLED_SECONDS
         self.is_hashed = is_young and stat.st_size <= _MAX_HASHED_BYTES
         if is_young and not self.is_hashed:
-            time.sleep(_SETTLED_SECONDS)  # That is quicker than hashing the file twice.
+            time.sleep(_SETTLED_SECONDS)  # Waiting is faster than hashing the file twice.
         self.marks = self._marks()
 
     def _marks(self) -> object:
@@ -57,12 +57,12 @@ class _Version:
     def check(self) -> None:
         if self._marks() != self.marks:
             raise ValueError(
-                f"{self.path.name} has changed since a child got it; give each child its own file"
+                f"{self.path.name} has changed since it was passed to a child; give each child its own file"
             )
 
 
 def list_of(entries: list[tuple[dict[str, Any], Body]]) -> Body:
-    """The list has each distinct file once, and the lines name their files by index."""
+    """Encodes a list of children. Each distinct file is included once, and is referenced by its index."""
     lines: list[bytes] = []
     files: dict[Place, Body] = {}
     indexes: dict[object, int] = {}
@@ -88,7 +88,7 @@ def call_here(call: Callable[[], Any]) -> Any:
 
 
 def awaited(value: Any) -> Any:
-    """Runs a coroutine to its end. Within an async task, that needs an event loop on another thread."""
+    """Runs a coroutine to completion, on another thread if this one already runs an event loop."""
     if not inspect.iscoroutine(value):
         return value
     loop = None

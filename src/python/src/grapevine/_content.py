@@ -1,7 +1,7 @@
-"""Turns Python values into the bytes of payloads and results. A value is encoded whole, or is refused.
+"""Encodes Python values as payloads and results. A value that would lose data is rejected.
 
-A lone file or `bytes` is raw content, and any other value is JSON with its files beside it. Equal values
-always give equal JSON, because the peer compares that when an idempotency key is used again.
+A single file or `bytes` is sent as raw content, and any other value as JSON with its files attached. Equal
+values always produce equal JSON, because the peer compares it when an idempotency key is reused.
 """
 
 import contextlib
@@ -25,7 +25,7 @@ from grapevine._models import SCALARS, require_same, unset_fields
 
 
 def encode(value: Any) -> Body:
-    """Raises ValueError for a value that would not arrive whole, and OSError for an unreadable file."""
+    """Raises ValueError if encoding would lose data, and OSError if a file is unreadable."""
     splitter = _Splitter()
     rest = splitter.split(value, ())
     if (lone := splitter.files.get(())) is not None:
@@ -41,17 +41,17 @@ def encode_arguments(named: dict[str, Any], decoder_of: Callable[[str], Decoder]
     splitter = _Splitter(tags={tag for name in named for tag in decoder_of(name).tags})
     body = with_files(JSON, _dump(splitter.split(named, ())), splitter.files)
     if splitter.has_models:
-        for name, value in _stand_in(body).items():
-            _require_arrival(named[name], value, decoder_of(name), name)
+        for name, value in _as_received(body).items():
+            _require_round_trip(named[name], value, decoder_of(name), name)
     return body
 
 
 def encode_result(value: Any, decoder: Decoder) -> Body:
-    """Any client may read a result, so it has all fields. Only annotated models are checked."""
+    """Encodes a result with all fields, since any client may read it. Checks only annotated models."""
     value = list(value) if _is_one_shot(value) else value
     body = encode(value)
     if decoder.has_models and body.media_type == JSON and not body.name:
-        _require_arrival(value, _stand_in(body), decoder, "result")
+        _require_round_trip(value, _as_received(body), decoder, "result")
     return body
 
 
@@ -59,8 +59,8 @@ def _is_one_shot(value: Any) -> bool:
     return isinstance(value, Iterator | ValuesView) and not is_open_file(value)
 
 
-def _stand_in(body: Body) -> Any:
-    """Returns the value as its receiver parses it, but without copying any file."""
+def _as_received(body: Body) -> Any:
+    """Returns the value as the receiver would parse it, but without copying any file."""
     value = json.loads(b"".join(body))
     for place, file in body.files.items():
         (content,) = file.pieces
@@ -74,22 +74,22 @@ def _stand_in(body: Body) -> Any:
     return value
 
 
-def _require_arrival(sent: Any, parsed: Any, decoder: Decoder, name: str) -> None:
+def _require_round_trip(sent: Any, parsed: Any, decoder: Decoder, name: str) -> None:
     try:
         arrived = decoder.decode(parsed, name, is_json=False)
     except Exception:
-        return  # A validator may need the real files. If the value is wrong, its receiver says so.
+        return  # A validator may need the real files. The receiver will report an invalid value.
     require_same(sent, arrived, name)
 
 
 def with_files(media_type: str, text: bytes, files: dict[Place, Body]) -> Body:
     if len(files) > MAX_FILES:
-        raise ValueError(f"a value may have {MAX_FILES} files; put them into an archive")
+        raise ValueError(f"a value can contain at most {MAX_FILES} files; put them into an archive")
     return Body(media_type, [text], files=files)
 
 
 def to_json(value: Any) -> bytes:
-    """Like `encode`, for places that take only JSON."""
+    """Like `encode`, but for contexts that accept only JSON."""
     body = encode(value)
     if not body.is_plain_json:
         raise ValueError("files and bytes cannot be sent here, only JSON")
@@ -97,18 +97,18 @@ def to_json(value: Any) -> bytes:
 
 
 def is_open_file(value: Any) -> bool:
-    """The uploads of Flask and Django are no `IOBase`, but have its methods."""
+    """Uses duck typing, because Flask and Django uploads do not inherit from `IOBase`."""
     return all(callable(getattr(value, name, None)) for name in ("read", "seek"))
 
 
 def _read(file: Any) -> Body:
-    """Reads the rest at once, because the file may be closed before a call is sent or repeated."""
+    """Reads the rest of the file now, because it may be closed before the request is sent or retried."""
     if inspect.iscoroutinefunction(file.read) or not isinstance(data := file.read(), bytes):
         raise ValueError(f"a {type(file).__name__} cannot be sent; use a blocking file in binary mode")
-    with contextlib.suppress(OSError):  # The file may be sent again, but a pipe cannot go back.
+    with contextlib.suppress(OSError):  # Rewind so the file can be sent again. A pipe cannot seek.
         file.seek(-len(data), os.SEEK_CUR)
         if not data and file.tell() > 0:
-            raise ValueError(f"the {type(file).__name__} is at its end, and would arrive empty; call seek(0)")
+            raise ValueError(f"the {type(file).__name__} is at EOF and would be sent empty; call seek(0)")
     name = getattr(file, "filename", None) or getattr(file, "name", "")
     body = _file(str(name) if isinstance(name, str | PurePath) else "", data)
     if (
@@ -132,21 +132,21 @@ def _dump(value: Any) -> bytes:
 
 
 def _is_array(value: Any) -> bool:
-    # A pandas Series has keys, which its list would lose.
+    # Excludes a pandas Series, because converting it to a list would lose its keys.
     return hasattr(value, "tolist") and not hasattr(value, "keys")
 
 
 def _as_list(value: Any) -> Any:
     if not _is_array(value):
-        raise ValueError(f"a value of type {type(value).__name__} has no form in JSON")
+        raise ValueError(f"a value of type {type(value).__name__} is not JSON serializable")
     return value.tolist()
 
 
 class _Splitter:
-    """Takes the files out of a value, and refuses what Pydantic would encode with a loss."""
+    """Extracts the files from a value, and rejects anything that Pydantic would encode with data loss."""
 
     def __init__(self, tags: Set[str] | None = None) -> None:
-        """With the `tags` of an annotation, it leaves out the unset fields of models."""
+        """If `tags` (an annotation's discriminator names) is given, unset model fields are omitted."""
         self.has_models = False
         self._tags = tags
         self.files: dict[Place, Body] = {}
@@ -166,9 +166,9 @@ class _Splitter:
         if isinstance(value, PurePath):
             raise ValueError(f"a {type(value).__name__} cannot be sent; use a Path or bytes for content")
         if hasattr(value, "get_secret_value"):
-            raise ValueError(f"a {type(value).__name__} would arrive as asterisks; use get_secret_value()")
+            raise ValueError(f"a {type(value).__name__} would be sent as asterisks; use get_secret_value()")
         if isinstance(value, Body):
-            raise ValueError("the value of fan_out has to be returned as it is")
+            raise ValueError("the value of fan_out must be returned unchanged")
         if isinstance(value, BaseModel):
             return self._split_model(value, place)
         if dataclasses.is_dataclass(value) and not isinstance(value, type):
@@ -178,7 +178,7 @@ class _Splitter:
         if isinstance(value, Mapping):
             return self._split_mapping(value, place)
         if isinstance(value, Set | Iterator):
-            # The order of a set differs from process to process, and an iterator can be read only once.
+            # Set order differs between processes, and an iterator can be consumed only once.
             value = sorted(value, key=repr) if isinstance(value, set | frozenset) else list(value)
             self._changes += 1
         if isinstance(value, list | tuple | deque | range | ValuesView):
@@ -193,17 +193,17 @@ class _Splitter:
             raise ValueError("files and bytes cannot be the keys of a dict")
         names = to_jsonable_python(dict.fromkeys(value), fallback=_as_list)
         if len(names) < len(value):
-            raise ValueError("two keys of a dict are the same text in JSON")
+            raise ValueError("two keys of a dict map to the same string in JSON")
         return {name: self.split(it, (*place, name)) for name, it in zip(names, value.values(), strict=True)}
 
     def _split_model(self, model: BaseModel, place: Place) -> Any:
-        """Uses the model's own serializers for JSON, unless it has files or sets."""
+        """Uses the model's own JSON serializers, unless the model contains files or sets."""
         _check_aliases(model)
         self.has_models, changes = True, self._changes
         unset = {} if self._tags is None else unset_fields(model, self._tags)
         try:
             fields = model.model_dump(by_alias=True, exclude=unset or None)
-        except TypeError:  # A set of models has no such form.
+        except TypeError:  # A set of models cannot be dumped, because dicts are unhashable.
             fields = dict(model)
         fields = self.split(fields, place)
         json.dumps(fields, allow_nan=False, default=repr)  # The model itself would turn NaN into null.
@@ -215,7 +215,7 @@ class _Splitter:
 
 
 def _written_names(value: Any) -> dict[str, str]:
-    """Returns the keys of Pydantic's fields, and refuses a field that would arrive as its default."""
+    """Maps Pydantic field names to JSON keys. Rejects a field that would be read back as its default."""
     kind, names = type(value), {}
     config = getattr(kind, "model_config", None) or getattr(kind, "__pydantic_config__", {})
     fields = getattr(kind, "model_fields", None) or getattr(kind, "__pydantic_fields__", {})
@@ -224,7 +224,7 @@ def _written_names(value: Any) -> dict[str, str]:
         read = list(alias.choices) if isinstance(alias, AliasChoices) else [alias]
         read += [name] if config.get("populate_by_name") or config.get("validate_by_name") else []
         if names[name] not in read and not field.is_required() and not field.exclude:
-            raise ValueError(f"{kind.__name__}.{name} would be read under another name; give it one alias")
+            raise ValueError(f"{kind.__name__}.{name} has different input and output names; use one alias")
     return names
 
 

@@ -1,6 +1,6 @@
-"""Turns payloads and results into the values that their annotations ask for.
+"""Decodes payloads and results into the types that their annotations declare.
 
-The sender is not trusted, so a `Path` is always a file that came with the value, and never a name from it.
+The sender is untrusted, so a `Path` always refers to an uploaded file, never to a path that the sender chose.
 """
 
 import contextlib
@@ -22,12 +22,12 @@ _PATHS = {"path", "file-path", "directory-path"}
 
 @dataclasses.dataclass
 class Upload:
-    """A file that came with a value."""
+    """A file that was sent with a value."""
 
     file: Path
     was_bytes: bool
     content: bytes | None = None
-    """Stands in for the file while a sender checks its own value."""
+    """Used in place of the file while a sender validates its own value."""
 
     def read(self) -> bytes:
         return self.file.read_bytes() if self.content is None else self.content
@@ -35,15 +35,15 @@ class Upload:
 
 @dataclasses.dataclass
 class Field:
-    """The values of one name in a plain form. Only the annotation can tell what they mean."""
+    """The values of one field in a plain HTML form. The parameter's annotation determines their type."""
 
     values: list[str | Upload]
 
 
 def parse(body: Body, layout: Layout) -> Any:
-    """Returns a value with `Upload` and `Field` in it.
+    """Parses a body into a value that may contain `Upload` and `Field` objects.
 
-    The body is read as JSON whatever its media type says, since a command's output has none.
+    The body is parsed as JSON regardless of its media type, because a command's output has no media type.
     """
     try:
         value = json.loads(b"".join(body))
@@ -57,7 +57,7 @@ def parse(body: Body, layout: Layout) -> Any:
 
 
 def put(value: Any, place: Place, file: object) -> None:
-    """Replaces the null at this place within the value."""
+    """Replaces the null at the given place in the value with the file."""
     parent: Any = [value]
     key: str | int = 0
     with contextlib.suppress(LookupError, TypeError, ValueError):
@@ -67,11 +67,11 @@ def put(value: Any, place: Place, file: object) -> None:
         if parent[key] is None:
             parent[key] = file
             return
-    raise Mismatch(f"the file {pointer_of(place)[:100]!r} has no place in the value")
+    raise Mismatch(f"the file {pointer_of(place)[:100]!r} has no matching null in the JSON value")
 
 
 def as_upload(body: Body, layout: Layout) -> Upload:
-    """Writes the content to a file, unless it is in one already."""
+    """Writes the content to a file, unless it is already on disk."""
     (content,) = body.pieces
     if isinstance(content, bytes):
         (file := layout.new_path(body.name_on_disk)).write_bytes(content)
@@ -81,7 +81,7 @@ def as_upload(body: Body, layout: Layout) -> Upload:
 
 
 class Decoder:
-    """Checks values against one annotation. Its JSON Schema says where the annotation has files."""
+    """Validates values against one annotation, whose JSON Schema shows where files are expected."""
 
     def __init__(self, annotation: Any) -> None:
         self.adapter: TypeAdapter[Any] = TypeAdapter(annotation)
@@ -90,7 +90,7 @@ class Decoder:
         try:
             self.schema = self.adapter.json_schema()
         except Exception as error:
-            # A type works without a schema, unless it refers to one that is not defined.
+            # A type is usable without a schema, unless it refers to an undefined type.
             if getattr(error, "code", None) == "class-not-fully-defined":
                 raise
             self.schema_error = error
@@ -102,18 +102,18 @@ class Decoder:
         self.tags = set(re.findall(r"'discriminator': \[*'(\w+)'", core))
         self._has_paths = "pathlib" in core or "PathLike" in core
         if self._has_paths and "'type': 'generator'" in core:
-            # Pydantic validates it only while it is read, so `paths_in` could not check it.
-            raise PydanticUserError("A value with files needs a list in place of an Iterable", code=None)
+            # Pydantic validates an Iterable lazily, so `paths_in` could not check its paths.
+            raise PydanticUserError("A value with files must use a list instead of an Iterable", code=None)
 
     def takes_raw(self, body: Body) -> bool:
-        """Whether this content is a file for the annotation, and not a value to be parsed."""
+        """Whether the body should be passed as a file instead of being parsed as a value."""
         return self.may_be_file and not body.is_form and not body.is_plain_json
 
     def decode(self, value: Any, name: str, is_json: bool) -> Any:
-        """Raises `Mismatch`, whose text begins with the name. `is_json` says that the value has no files."""
+        """Raises `Mismatch` with a message that starts with `name`. `is_json` means there are no files."""
         files: set[Path] = set()
         if self._has_paths or not is_json:
-            value = self._fit(value, [self.schema], name, files)
+            value = self._cast(value, [self.schema], name, files)
         try:
             value = (
                 self.adapter.validate_python(value)
@@ -125,14 +125,14 @@ class Decoder:
                 f"{'.'.join(map(str, (name, *it['loc'])))}: {it['msg']}" for it in mismatch.errors()[:5]
             )
             raise Mismatch("; ".join(errors)) from None
-        # This finds the paths that the schema does not show, such as those under a second alias.
+        # Catches paths that the schema does not reveal, such as those under a second alias.
         if self._has_paths and not files.issuperset(paths_in(value)):
             raise _named_file(name)
         return value
 
-    def _fit(self, value: Any, schemas: list[Any], name: str, files: set[Path]) -> Any:
-        """Gives uploads and fields the form that one of the schemas wants, before any validator sees them."""
-        # The alternatives of a recursive union would otherwise double at each level.
+    def _cast(self, value: Any, schemas: list[Any], name: str, files: set[Path]) -> Any:
+        """Converts uploads and form fields to the types that the schemas expect, before validation."""
+        # Deduplicate, or the alternatives of a recursive union would double at each level.
         options = list({id(it): it for it in self._alternatives(schemas)}.values())
         formats = {it.get("format") for it in options}
         if isinstance(value, Field):
@@ -147,14 +147,15 @@ class Decoder:
             return value.read() if is_bytes else value.file
         if isinstance(value, str) and formats & _PATHS:
             raise _named_file(name)
-        name = name[:200]  # It is copied for each member, and the sender has chosen its keys.
+        # Truncate, because the name is copied for each member and the sender controls the keys.
+        name = name[:200]
         if isinstance(value, dict):
             return {
-                key: self._fit(it, _members(options, key), f"{name}.{key}", files)
+                key: self._cast(it, _members(options, key), f"{name}.{key}", files)
                 for key, it in value.items()
             }
         if isinstance(value, list):
-            return [self._fit(it, _items(options, at), f"{name}.{at}", files) for at, it in enumerate(value)]
+            return [self._cast(it, _items(options, at), f"{name}.{at}", files) for at, it in enumerate(value)]
         return value
 
     def _alternatives(self, schemas: list[Any]) -> Iterator[Schema]:
@@ -178,7 +179,7 @@ def _items(options: list[Schema], index: int) -> list[Any]:
 
 
 def _value_of(field: Field, types: set[Any]) -> Any:
-    """A repeated field is a list. A single text is JSON, unless the annotation takes a text."""
+    """A repeated field becomes a list. A single string is parsed as JSON, unless a string is expected."""
     first = field.values[0]
     if len(field.values) == 1 and isinstance(first, str) and not types & {"string", None}:
         with contextlib.suppress(ValueError):
@@ -189,7 +190,7 @@ def _value_of(field: Field, types: set[Any]) -> Any:
 
 
 def paths_in(value: Any) -> Iterator[PurePath]:
-    """Finds the paths in a decoded value, apart from the defaults of its classes."""
+    """Yields the paths in a decoded value, except those that are field defaults."""
     members: Collection[Any] = ()
     if isinstance(value, PurePath):
         yield value
@@ -212,4 +213,4 @@ def paths_in(value: Any) -> Iterator[PurePath]:
 
 
 def _named_file(name: str) -> Mismatch:
-    return Mismatch(f"{name}: A Path takes an uploaded file, and never the name of one")
+    return Mismatch(f"{name}: A Path requires an uploaded file, not a file name")

@@ -1,20 +1,20 @@
-"""The exceptions of tasks and clients."""
+"""The exceptions used by tasks and clients."""
 
 from typing import Any
 
 
 class BadInput(Exception):
-    """The payload is wrong, so the job fails at once. Any other exception leads to a retry."""
+    """The payload is invalid, so the job fails immediately. Any other exception causes a retry."""
 
 
 class Mismatch(Exception):
-    """A value does not fit its annotation. Another version of the task may still accept it."""
+    """A value does not match its annotation. Another version of the task may still accept it."""
 
 
 class GrapevineError(Exception):
-    """A call has failed. `status` is its HTTP status, or None if the peer has not refused it.
+    """A request failed. `status` is the HTTP status, or None if the peer sent no error response.
 
-    `problem` is the type of the peer's problem details (RFC 9457), or an empty text.
+    `problem` is the type of the peer's problem details (RFC 9457), or an empty string.
     """
 
     def __init__(self, message: str, status: int | None = None, problem: str = "") -> None:
@@ -23,10 +23,10 @@ class GrapevineError(Exception):
 
 
 class JobFailed(GrapevineError):
-    """A job has ended without a result. `job` is its state.
+    """A job finished without a result. `job` is its state.
 
-    `trace` is the worker's last stack trace. For a job that has split up it is that of the part which has
-    failed, and `failed_job` is the id of that part, as `Task.replay` takes it.
+    `trace` is the last stack trace from the worker. If the job fanned out, this is the trace of the child
+    that failed. `failed_job` is the id of the job or child that failed, which you can pass to `Task.replay`.
     """
 
     def __init__(self, job: dict[str, Any]) -> None:

@@ -1,9 +1,10 @@
-"""Payloads and results, and how they travel over HTTP.
+"""Payloads and results, and their HTTP encoding.
 
-A lone file is a raw body with its name in Content-Disposition. Any other value with files is
-multipart/form-data (RFC 7578). The first part is named `$`, and has the value as JSON with null in the place
-of each file. Each further part is a file, and is named after its place, such as `pages/0`, with each step
-percent-encoded. A form without the part `$`, as from curl or a browser, is an object of its fields.
+A single file is sent as a raw body with its name in Content-Disposition. Any other value with files is sent
+as multipart/form-data (RFC 7578). The first part is named `$` and contains the value as JSON, with null in
+place of each file. Each following part is a file, named after its place in the value, such as `pages/0`, with
+each segment percent-encoded. A form without a `$` part, such as one from curl or a browser, is treated as an
+object of its fields.
 """
 
 from __future__ import annotations
@@ -26,10 +27,10 @@ BINARY = "application/octet-stream"
 FORM = "multipart/form-data"
 CHILDREN = "application/vnd.grapevine.children"
 FIELDS = "application/vnd.grapevine.fields+json"
-WITH_FILES = "application/vnd.grapevine.files+json"  # The API lists the files of a value in this form.
-ARGUMENTS = "application/vnd.grapevine.arguments+json"  # This JSON names even a task's only parameter.
-PIPED = ";piped=true"  # This ends the media type of a payload that is the result of another job.
-NAMELESS = "bytes"  # This is the file name of bytes that were no file.
+WITH_FILES = "application/vnd.grapevine.files+json"  # The API's format for a value and its list of files.
+ARGUMENTS = "application/vnd.grapevine.arguments+json"  # Arguments by name, even if there is only one.
+PIPED = ";piped=true"  # Media type suffix for a payload that is another job's result.
+NAMELESS = "bytes"  # The file name used for in-memory bytes.
 MAX_FILES = 100_000
 SMALL_BYTES = 64 << 10
 
@@ -44,13 +45,13 @@ class Body:
     media_type: str
     pieces: list[bytes | Path]
     name: str = ""
-    """The checked name if this is a file, which has exactly one piece."""
+    """The sanitized file name if this is a file. A file has exactly one piece."""
     files: dict[Place, Body] = field(default_factory=dict)
-    """The files within this value. The pieces have null in their places."""
+    """The files embedded in this value. The JSON in `pieces` has null in their places."""
     relative_path: Path | None = None
-    """The path of this file as it was given, if that depends on the working directory."""
+    """This file's original path, if it was relative to the working directory."""
     versions: dict[Path, tuple[int, int]] = field(default_factory=dict, compare=False)
-    """The size and modification time that each piece on the disk had when it was first looked at."""
+    """The size and modification time of each on-disk piece when it was first accessed."""
 
     @property
     def essence(self) -> str:
@@ -66,15 +67,15 @@ class Body:
 
     @property
     def is_form(self) -> bool:
-        """Whether this value has files within it, or consists of named fields or arguments."""
+        """Whether this value has embedded files, or consists of named fields or arguments."""
         return bool(self.files) or (self.essence in (FIELDS, ARGUMENTS) and not self.name)
 
     def all_files(self) -> dict[Place, Body]:
-        """Also includes a lone file, whose place is empty."""
+        """Returns the embedded files, or this body under the empty place if it is itself a file."""
         return {(): self} if self.name else self.files
 
     def shareable(self) -> Body:
-        """Makes large lone bytes a file, because only files can be referred to."""
+        """Wraps large raw bytes as a file, because only files can be referenced by digest."""
         is_large = self.media_type == BINARY and not self.name and self.size() > SMALL_BYTES
         return replace(self, name=NAMELESS) if is_large else self
 
@@ -83,7 +84,7 @@ class Body:
         return f"input{mimetypes.guess_extension(self.essence) or ''}" if self.is_nameless else self.name
 
     def require_absolute_paths(self) -> None:
-        """Refuses a result or a child with a file that another job may have overwritten."""
+        """Rejects relative paths in a result or child, since another job may have overwritten the file."""
         for file in self.all_files().values():
             if file.relative_path:
                 raise ValueError(
@@ -102,11 +103,11 @@ class Body:
         return sum(len(piece) if isinstance(piece, bytes) else self._size(piece) for piece in self.pieces)
 
     def _size(self, path: Path, descriptor: int | None = None) -> int:
-        """Raises ValueError if the file has changed, because its receiver would get a mixture or a part."""
+        """Raises ValueError if the file has changed, since the receiver would get mixed or partial data."""
         stat = os.stat(path if descriptor is None else descriptor)
         version = stat.st_size, stat.st_mtime_ns
         if self.versions.setdefault(path, version) != version:
-            raise ValueError(f"{path} has changed while it was sent; finish writing it first")
+            raise ValueError(f"{path} changed while it was being sent; finish writing it first")
         return stat.st_size
 
     def digest(self) -> str:
@@ -128,9 +129,9 @@ class Body:
 
 
 class Layout:
-    """Chooses the paths for the files of one value, by the same rule as the peer.
+    """Chooses the paths for the files of one value, using the same rule as the peer.
 
-    They lie side by side in a new folder. A name that is taken begins a further one.
+    Files are placed together in a new folder. A name collision starts another folder.
     """
 
     def __init__(self, parent: Path) -> None:
@@ -139,7 +140,7 @@ class Layout:
         self._taken: set[str] = set()
 
     def new_path(self, name: str) -> Path:
-        # Some file systems ignore the case of a name and its Unicode normalization form.
+        # Some file systems ignore case and Unicode normalization in file names.
         key = unicodedata.normalize("NFC", name).casefold()
         if not self._folders:
             self._parent.mkdir(parents=True, exist_ok=True)
@@ -161,7 +162,7 @@ class Layout:
 
 
 def base_name(path: str) -> str:
-    """Makes an untrusted name safe to join with a folder, by the same rules as the peer."""
+    """Sanitizes an untrusted file name so that it is safe to join to a folder, using the peer's rules."""
     name = re.sub(r'[\x00-\x1f\x7f-\x9f\ud800-\udfff<>:"|?*]', "_", re.split(r"[/\\]", path)[-1])
     name = name.encode()[-200:].decode(errors="ignore")
     return "file" if name in ("", ".", "..") else name
@@ -195,7 +196,7 @@ def packed(value: Body, references: Mapping[Place, str] = {}) -> Body:
 
 
 def described_by(headers: Mapping[str, str]) -> Body:
-    """Returns an empty body with the media type and file name of these headers."""
+    """Returns an empty body with the media type and file name from these headers."""
     body, disposition = Body(headers.get("content-type", BINARY), []), headers.get("content-disposition", "")
     if exact := re.search(r";\s*filename\*=UTF-8''([^;\s]*)", disposition, re.IGNORECASE):
         body.name = base_name(unquote(exact[1]))

@@ -1,4 +1,4 @@
-"""Imports the modules of an application in a slot, and sets up Django and logging for them."""
+"""Imports an application's modules in a slot process, and sets up Django and logging for them."""
 
 import builtins
 import contextlib
@@ -19,11 +19,11 @@ from grapevine._messages import Program
 from grapevine._running import hooks
 from grapevine._tasks import Task, declared
 
-_OWN = "_project_"  # This begins the name of a project's module whose own name is taken.
+_OWN = "_project_"  # Prefix for a project module whose name clashes with an already imported module.
 
 
 def load(program: Program) -> list[Task[..., Any, Any]]:
-    """Returns the tasks to serve, and adds the code that it has read to the program's sources."""
+    """Returns the tasks to serve, and records the imported source code in `program.sources`."""
     own_path = list(sys.path)
     sys.path.insert(0, os.getcwd())
     names = [_name_of(Path(it)) if it.endswith(".py") else it for it in program.modules]
@@ -39,7 +39,7 @@ def load(program: Program) -> list[Task[..., Any, Any]]:
         hooks.insert(0, _django_connections)
     if not declared:
         raise ImportError(
-            f"{', '.join(names)} has no tasks. Mark a function with @task, from the package grapevine."
+            f"{', '.join(names)} has no tasks. Mark a function with @task from the grapevine package."
         )
     only = {name.replace("_", "-") for name in program.only}
     if unknown := only - declared.keys():
@@ -49,7 +49,7 @@ def load(program: Program) -> list[Task[..., Any, Any]]:
 
 
 def _clashes(folders: list[str]) -> dict[str, str]:
-    """Finds the project's files, such as `email.py`, that are named like a module which Grapevine uses."""
+    """Finds project files, such as `email.py`, that have the same name as a module Grapevine imported."""
     return {
         _OWN + name: own.origin
         for name, module in list(sys.modules.items())
@@ -64,7 +64,7 @@ def _own_name(name: str, clashes: dict[str, str]) -> str:
 
 
 def _redirect_imports(clashes: dict[str, str], sources: dict[str, bytes]) -> None:
-    """Gives the project's import statements its own `email.py`, while libraries keep the standard one."""
+    """Resolves the project's imports to its own `email.py`, while libraries still get the standard one."""
     usual = builtins.__import__
 
     def redirected(
@@ -77,20 +77,20 @@ def _redirect_imports(clashes: dict[str, str], sources: dict[str, bytes]) -> Non
 
 
 def _name_of(file: Path) -> str:
-    """Returns the dotted name of a file, and puts the folder above its outermost package on the path."""
+    """Returns a file's dotted module name, and adds the parent of its top-level package to `sys.path`."""
     file = Path(os.path.abspath(file))
     root = next(folder for folder in file.parents if not (folder / "__init__.py").exists())
     sys.path.insert(0, str(root))
     name = ".".join(file.relative_to(root).with_suffix("").parts).removesuffix(".__init__")
     if name.partition(".")[0] in sys.modules:
-        raise ImportError(f"Python has another module {name.partition('.')[0]}. Rename {file}.")
+        raise ImportError(f"A module named {name.partition('.')[0]} already exists. Rename {file}.")
     return name
 
 
 class _PinnedSources:
-    """Gives a replacement the same code as the slot before it, whatever the files have by now.
+    """Ensures that a replacement slot runs the same code as its predecessor, even if files have changed.
 
-    That is the project's code: the packages that have the tasks, and all that is not installed as a library.
+    Only project code is pinned: the packages with the tasks, and everything not installed as a library.
     """
 
     def __init__(self, names: list[str], sources: dict[str, bytes], clashes: dict[str, str]) -> None:
@@ -118,14 +118,15 @@ class _PinnedSources:
 
 @contextlib.contextmanager
 def _django_connections() -> Iterator[None]:
-    """Does around a job what Django does around a request, and also closes connections that have died."""
+    """Manages connections for a job as Django does for a request, and also closes dead connections."""
     db = sys.modules["django.db"]
     db.reset_queries()
     db.close_old_connections()
     for connection in db.connections.all():
         if connection.connection is not None and not connection.is_usable():
             connection.close()
-        # Django's pool hands out dead connections. Its public attribute would open a pool that no task uses.
+        # Django's pool can hand out dead connections. Use the private attribute, because the public one would
+        # open a pool even if no task needs it.
         if pool := getattr(connection, "_connection_pools", {}).get(connection.alias):
             getattr(pool, "check", lambda: None)()
     try:
@@ -135,7 +136,7 @@ def _django_connections() -> Iterator[None]:
 
 
 def _set_up_logging() -> None:
-    """Libraries stay at WARNING, because at INFO some log URLs with tokens, which submitters could read."""
+    """Leaves libraries at WARNING: at INFO some log URLs with tokens, which submitters could then read."""
     packages = [logging.getLogger(task.function.__module__.partition(".")[0]) for task in declared.values()]
     if not any(logger.hasHandlers() for logger in packages):
         logging.basicConfig(format="%(levelname)s %(name)s: %(message)s")

@@ -1,7 +1,7 @@
-"""Finds this user's peer as the command line does: the one of the working directory, or else the latest one.
+"""Finds the user's peer like the command line: the one in the working directory, or the last one started.
 
-While a peer runs, it locks the file that has its address, and keeps a token beside it that dies with it.
-The access key is never read, so a program that takes over the port of a stopped peer learns nothing of value.
+A running peer locks its address file, and writes a token next to it that is valid only until the peer stops.
+The access key is never read, so a program that takes over a stopped peer's port learns nothing useful.
 """
 
 import os
@@ -11,7 +11,7 @@ from pathlib import Path
 
 from grapevine._errors import GrapevineError
 
-LOCKED_BYTE = 4096  # The peer's class AddressFile defines this.
+LOCKED_BYTE = 4096  # Must match the peer's AddressFile class.
 
 
 class NotRunning(GrapevineError):
@@ -24,7 +24,7 @@ def find() -> tuple[str, str] | None:
         if sys.platform == "win32" or not (data := _data_folder()):
             return None
         if not _is_locked(data / "address"):
-            raise NotRunning(f"The peer of {data} is not running. Start it, or set GRAPEVINE_URL.")
+            raise NotRunning(f"The peer in {data} is not running. Start it, or set GRAPEVINE_URL.")
         return _read_trusted(data / "address").rstrip("/"), _read_trusted(data / "address.token")
     except OSError as error:
         raise GrapevineError(f"The local peer cannot be used: {error}. Set GRAPEVINE_URL.") from error
@@ -41,7 +41,7 @@ def _data_folder() -> Path | None:
 
 
 def _is_locked(file: Path) -> bool:
-    import fcntl  # Windows lacks it.
+    import fcntl  # Not available on Windows.
 
     if not file.is_file():
         return False
@@ -54,7 +54,7 @@ def _is_locked(file: Path) -> bool:
 
 
 def _read_trusted(file: Path) -> str:
-    """Refuses a file by which another user could direct the jobs and the token to their own server."""
+    """Reads a file unless another user could have written it, to redirect jobs and the token elsewhere."""
     with open(os.open(file, os.O_RDONLY | os.O_NOFOLLOW), encoding="utf-8") as opened:
         found = os.fstat(opened.fileno())
         if found.st_uid not in (os.geteuid(), 0) or found.st_mode & (stat.S_IWGRP | stat.S_IWOTH):

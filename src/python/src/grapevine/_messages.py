@@ -1,4 +1,4 @@
-"""The messages between the supervisor and its slots. Each is a pickle behind its length."""
+"""The messages between the supervisor and its slots. Each is a length-prefixed pickle."""
 
 import pickle
 import struct
@@ -14,19 +14,19 @@ LENGTH = struct.Struct("!Q")
 
 @dataclass
 class Program:
-    """What a slot imports, which is the first message to it."""
+    """The first message to a slot, which specifies what to import."""
 
     modules: list[str]
     """Dotted names or paths."""
     only: list[str]
     """The tasks to serve; empty for all."""
     sources: dict[str, bytes]
-    """The code of the project's modules by their names. The slot reads any others from the disk."""
+    """The source code of the project's modules, by name. The slot reads other modules from disk."""
 
 
 @dataclass
 class Description:
-    """A task, as the peer needs to know it. A concurrency of 0 means that it uses the shared slots."""
+    """Describes a task to the peer. A concurrency of 0 means that the task uses the shared slots."""
 
     name: str
     description: str
@@ -35,13 +35,13 @@ class Description:
     concurrency: int
     keep_slot: bool
     defaults: dict[str, object]
-    """The options that a requester applies to its own tasks, as the REST API writes them."""
+    """The default options that a requester applies to its own tasks, in the REST API's format."""
     other_options: list[str]
 
 
 @dataclass
 class Ready:
-    """A slot's first message."""
+    """A slot's first message, sent once it has imported the tasks."""
 
     tasks: dict[str, Description]
     sources: dict[str, bytes]
@@ -56,7 +56,7 @@ class Call:
     payload: Body
     traceparent: str = ""
     fan_outs: list[tuple[Body, Callable[[], None]]] = field(default_factory=list)
-    """What the task has got from `fan_out`, each with the check of its files."""
+    """The values that `fan_out` returned to the task, each with a function that checks its files."""
 
 
 @dataclass

@@ -1,7 +1,7 @@
-"""Makes sure that Pydantic's models and dataclasses arrive as they were sent.
+"""Verifies that Pydantic models and dataclasses survive a round trip through JSON.
 
-JSON does not say which class a value had. So a sender that has the task decodes its own value as the receiver
-will, and compares the two.
+JSON does not record a value's class. A sender that has the task's code therefore decodes its own payload as
+the receiver will, and compares the outcome with the original.
 """
 
 import dataclasses
@@ -33,10 +33,10 @@ def _members(value: Any) -> dict[Any, Any]:
 
 
 def unset_fields(value: Any, tags: Set[str]) -> dict[Any, Any]:
-    """Returns the unset fields that the receiver fills in alike, in the form of Pydantic's `exclude`.
+    """Returns the unset fields that the receiver will restore identically, in Pydantic's `exclude` format.
 
-    `exclude_unset` would also drop a generated id, a default list that has grown, and the tag of a union.
-    `tags` are the names of the discriminators.
+    `exclude_unset` is not enough, because it would also drop a generated id, a default list that was appended
+    to, and a union's tag. `tags` are the names of the discriminator fields.
     """
     if type(value) in SCALARS:
         return {}
@@ -62,12 +62,12 @@ def _is_default(value: Any, field: FieldInfo) -> bool:
 def _is_equal(one: Any, other: Any) -> bool:
     try:
         return bool(one == other)
-    except ValueError:  # An array has no truth value.
+    except ValueError:  # NumPy arrays compare element by element.
         return bool((one == other).all())
 
 
 def require_same(sent: Any, arrived: Any, name: str) -> None:
-    """Raises ValueError if a model within the value arrives as another class, or with other fields."""
+    """Raises ValueError if a model in the value is decoded as another class, or with different fields."""
     if type(sent) in SCALARS:
         return
     if isinstance(arrived, Iterator):
@@ -75,16 +75,16 @@ def require_same(sent: Any, arrived: Any, name: str) -> None:
     if isinstance(sent, Set) or isinstance(arrived, Set):
         kinds = set(map(_class_of, arrived)) if isinstance(arrived, Set | list | tuple) else set()
         for lost in (it for it in sent if is_model(it) and _class_of(it) not in kinds):
-            raise ValueError(f"{name}: a {type(lost).__name__} would arrive as another class")
+            raise ValueError(f"{name}: a {type(lost).__name__} would be decoded as another class")
         return
     if is_model(sent) and _class_of(sent) is not _class_of(arrived):
         raise ValueError(
-            f"{name}: a {type(sent).__name__} would arrive as a {type(arrived).__name__}. Name its class in"
-            " the annotation, and give the classes of a union a Literal field that tells them apart"
+            f"{name}: a {type(sent).__name__} would be decoded as a {type(arrived).__name__}. Add its class"
+            " to the annotation, and give the classes of a union a Literal discriminator field"
         )
     before, after = _members(sent), _members(arrived)
     if isinstance(sent, Mapping) and isinstance(arrived, Mapping) and before.keys() != after.keys():
-        after = dict(zip(before, after.values(), strict=False))  # JSON turns keys into texts.
+        after = dict(zip(before, after.values(), strict=False))  # JSON turns keys into strings.
     for key, member in before.items():
         if is_model(sent) and (type(member) in SCALARS or _was_not_read(arrived, key)):
             if not _is_equal(member, after.get(key)):
@@ -96,7 +96,7 @@ def require_same(sent: Any, arrived: Any, name: str) -> None:
 
 
 def _class_of(value: Any) -> type:
-    """`Page` and `Page[int]` are the same class here."""
+    """Returns the value's class without type arguments, so that `Page[int]` counts as `Page`."""
     return getattr(value, "__pydantic_generic_metadata__", {}).get("origin") or type(value)
 
 

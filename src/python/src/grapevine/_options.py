@@ -1,4 +1,4 @@
-"""The options of a job, and their forms in the REST API."""
+"""Job options, and their encoding for the REST API."""
 
 import json
 import re
@@ -33,7 +33,7 @@ class Declared(Protocol):
 
 
 def combined(declared: dict[str, Any], given: dict[str, Any]) -> dict[str, Any]:
-    """An option that is given replaces the declared one, except that labels add up."""
+    """Merges options. A given option overrides the declared one, except that labels are merged."""
     if declared.get("labels") and given.get("labels"):
         given = {**given, "labels": {**declared["labels"], **given["labels"]}}
     return {**declared, **given}

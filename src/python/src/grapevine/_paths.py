@@ -1,7 +1,8 @@
-"""The payloads and results that pass between a peer and its Python processes.
+"""Encodes the payloads and results exchanged between a peer and its Python processes.
 
-The peer lays out the files of an attempt in its folder, and collects those of the result. So a message has
-only their paths, on one line of JSON, and then the body of the value. The other side is PathMessages.java.
+The peer places an attempt's input files in the attempt's folder, and collects the result files from disk. A
+message therefore contains only their paths, as one line of JSON, followed by the value itself. The Java
+counterpart is PathMessages.java.
 """
 
 import contextlib
@@ -16,7 +17,7 @@ PATHS = "application/vnd.grapevine.paths"
 
 
 def read_payload(message: bytes) -> tuple[Path, Body]:
-    """Returns the folder of the attempt, and its payload."""
+    """Returns the attempt's folder and payload."""
     line, _, rest = message.partition(b"\n")
     head = json.loads(line)
     files = {
@@ -27,7 +28,7 @@ def read_payload(message: bytes) -> tuple[Path, Body]:
 
 
 def add_suffixes(payload: Body, folder: Path) -> None:
-    """Renames bytes that were no file after their media type. The peer calls them all input.bin."""
+    """Gives unnamed inputs the extension of their media type. The peer names them all input.bin."""
     layout = Layout(folder)
     for file in payload.files.values() or [payload]:
         if file.is_nameless and isinstance(path := file.pieces[0], Path) and path.name != file.name_on_disk:
@@ -35,7 +36,7 @@ def add_suffixes(payload: Body, folder: Path) -> None:
 
 
 def write_result(result: Body, folder: Path) -> Body:
-    """Returns the message for a result with files, and saves those of them that are in memory."""
+    """Returns the message for a result with files, writing any in-memory files to disk first."""
     layout, files = Layout(folder), []
     for number, (place, file) in enumerate(result.all_files().items()):
         (content,) = file.pieces
@@ -52,9 +53,10 @@ def write_result(result: Body, folder: Path) -> Body:
 
 
 def link_open_files(folder: Path) -> None:
-    """Gives a second link to each file that this process still has open or mapped, as a log handler does.
+    """Adds a hard link to each file that this process still has open or mapped, such as a log file.
 
-    The peer then copies such an output, and passes such an input to no other job. This works only on Linux.
+    The extra link tells the peer that the file may still change. The peer then copies such an output, and
+    does not reuse such an input for another job. This works only on Linux.
     """
     paths, layout = set(), Layout(folder)
     with contextlib.suppress(OSError):

@@ -1,4 +1,4 @@
-"""The processes that run tasks, as their supervisor sees them. All of this runs on one event loop."""
+"""The supervisor's view of the processes that run tasks. All code here runs on one event loop."""
 
 import asyncio
 import codecs
@@ -20,16 +20,16 @@ from grapevine._messages import LENGTH, Call, Cause, Description, Failure, Progr
 
 MAX_LOG_LENGTH = 64 * 1024
 KILL_SECONDS = 5
-MAX_IMPORT_PAUSE_SECONDS = 60
+MAX_IMPORT_BACKOFF_SECONDS = 60
 IMPORTING = "a new Python process is importing the tasks"
 
-# The folder of the project goes last, so that none of its modules replaces one that Grapevine imports.
+# Moves the project folder to the end of sys.path, so that its modules cannot shadow Grapevine's imports.
 _START = (
     "import os, sys; sys.path.sort(key=lambda it: os.path.abspath(it) == os.getcwd());"
     " from grapevine._slot import main; main()"
 )
 
-# Nothing is ever written to this pipe. Slots see its end when the supervisor dies, however that happens.
+# Nothing is ever written to this pipe. Slots read EOF from it when the supervisor exits for any reason.
 LIFELINE, _ = os.pipe()
 
 _background: set[asyncio.Task[Any]] = set()
@@ -43,15 +43,15 @@ def in_background(coroutine: Coroutine[Any, Any, Any]) -> None:
 
 
 class ImportFailed(Exception):
-    """A slot has not become ready. Its traceback is on stderr already."""
+    """A slot failed to start. Its traceback has already been written to stderr."""
 
 
 class TasksChanged(ImportFailed):
-    """The code is sound, but the peer knows other tasks."""
+    """The import succeeded, but the tasks differ from those registered with the peer."""
 
 
 class Run:
-    """One attempt of a job, with the news that the peer has not fetched yet."""
+    """One attempt of a job, with the log output and progress that the peer has not fetched yet."""
 
     def __init__(self, call: Call, slot: "Slot") -> None:
         self.call, self.slot = call, slot
@@ -61,7 +61,7 @@ class Run:
         self.is_cancelled = False
 
     def cancel(self) -> None:
-        """Interrupts the function, and kills its processes if it has not ended five seconds later."""
+        """Interrupts the function, and kills its processes if it is still running five seconds later."""
         if not self.is_cancelled and not self.outcome.done():
             self.is_cancelled, self.slot.is_usable = True, False
             self.slot.signal(signal.SIGINT)
@@ -69,7 +69,7 @@ class Run:
 
 
 class Slot:
-    """A process that runs one job at a time. It leads a process group, which has its children too."""
+    """A process that runs one job at a time. It leads a process group that includes its subprocesses."""
 
     def __init__(self, number: int) -> None:
         self.number = number
@@ -126,7 +126,7 @@ class Slot:
         return message
 
     def dump_stacks(self) -> None:
-        """Makes the process write where its threads are to the job's log, even from within native code."""
+        """Makes the process dump its thread stacks to the job's log. This works even inside native code."""
         with contextlib.suppress(ProcessLookupError):
             self._process.send_signal(signal.SIGQUIT)
 
@@ -140,7 +140,7 @@ class Slot:
                 os.killpg(self._process.pid, number)
 
     async def _receive(self) -> Any:
-        """Returns the next message after the output that preceded it, or a failure if the process ends."""
+        """Returns the next message after reading any earlier output, or a failure if the process exits."""
         try:
             (length,) = LENGTH.unpack(await self._reader.readexactly(LENGTH.size))
             message = pickle.loads(await self._reader.readexactly(length))
@@ -155,13 +155,13 @@ class Slot:
         try:
             return await self._process.wait()
         finally:
-            # This also runs when the supervisor stops, because that cancels all tasks of its event loop.
+            # This also runs at supervisor shutdown, which cancels all tasks on the event loop.
             self.kill()
             self._read_output()
             asyncio.get_running_loop().remove_reader(self._output)
             os.close(self._output)
             self._writer.transport.abort()
-            await self._process.wait()  # asyncio warns of a process that ends after its event loop.
+            await self._process.wait()  # asyncio warns if a process outlives its event loop.
 
     def _read_output(self) -> None:
         try:
@@ -186,21 +186,20 @@ def describe_exit(code: int) -> str:
 
 
 class Pool:
-    """The numbered slots that all tasks share, or those of one task with a concurrency of its own."""
+    """A set of numbered slots, either shared by all tasks or dedicated to one that sets `concurrency`."""
 
     def __init__(self, max_jobs: int) -> None:
         self.slots: list[Slot] = []
         self.obstacle = IMPORTING
         self._max_jobs = max_jobs
-        self._busy: dict[
-            int, Slot
-        ] = {}  # After a reload, a number stays busy until its old slot has finished.
+        # After a reload, a slot number stays busy until the old process has finished its job.
+        self._busy: dict[int, Slot] = {}
 
     def usable(self) -> int:
         return sum(slot.is_usable for slot in self.slots)
 
     def start(self, call: Call) -> Run | None:
-        """Returns None if no slot is ready. A job never waits here, since its attempt's time would pass."""
+        """Starts a call, or returns None if no slot is free. Queuing it would use up its attempt timeout."""
         slot = next((it for it in self.slots if it.is_usable and it.number not in self._busy), None)
         if slot is None:
             return None
@@ -213,8 +212,8 @@ class Pool:
         outcome = await slot.perform(run)
         # An exception may have left threads, locks or a broken connection behind for the next job.
         has_raised = isinstance(outcome, Failure) and outcome.cause is Cause.ERROR
-        is_spoilt = run.is_cancelled or (has_raised and not slot.ready.tasks[run.call.task].keep_slot)
-        if is_spoilt or slot.jobs == self._max_jobs or slot not in self.slots:
+        is_tainted = run.is_cancelled or (has_raised and not slot.ready.tasks[run.call.task].keep_slot)
+        if is_tainted or slot.jobs == self._max_jobs or slot not in self.slots:
             slot.kill()
         del self._busy[slot.number]
         run.outcome.set_result(outcome)
@@ -233,7 +232,7 @@ class Pool:
 
 
 class Pools:
-    """All slots of a worker. It replaces those that end, and all of them on a reload."""
+    """All slots of a worker. Replaces each slot that exits, and all slots on a reload."""
 
     def __init__(self, program: Program, shared_slots: int, max_jobs: int) -> None:
         self.program, self._shared_slots, self._max_jobs = program, shared_slots, max_jobs
@@ -242,12 +241,12 @@ class Pools:
         self._loading = asyncio.Lock()
 
     def version(self) -> str:
-        """A hash of the project's sources, which is the same on all machines that have them."""
+        """Returns a hash of the project's source code, which is the same on every machine with that code."""
         sources = sorted((name, it.replace(b"\r\n", b"\n")) for name, it in self.program.sources.items())
         return hashlib.sha256(repr(sources).encode()).hexdigest()[:12]
 
     async def load(self, may_change: bool = False) -> None:
-        """Imports the modules in new slots, which get all further jobs. If that fails, nothing changes."""
+        """Imports the modules in new slots, which then receive all new jobs. On failure, nothing changes."""
         async with self._loading:
             # The first import runs alone, so that only one process downloads a model or prints an error.
             first = await self._start(0, dataclasses.replace(self.program, sources={}), may_change)
@@ -279,22 +278,25 @@ class Pools:
         if self.tasks and not may_change and layout(slot.ready.tasks) != layout(self.tasks):
             slot.kill()
             raise TasksChanged(
-                "The names, parameters or options of the tasks have changed, which needs a restart."
+                "The tasks' names, parameters or options have changed, which requires a restart."
             )
         return slot
 
     async def _replace_at_end(self, pool: Pool, old: Slot) -> None:
-        """An import may need a database that is away, so it is tried until it succeeds or a reload comes."""
+        """Replaces a slot after it exits, retrying until the import succeeds or a reload happens.
+
+        An import can fail temporarily, for example while a database is unavailable.
+        """
         await old.ended
-        pause = 1
+        delay = 1
         while old in pool.slots:
             try:
                 new = await self._start(old.number, self.program)
             except (ImportFailed, OSError) as failure:
                 pool.obstacle = str(failure).removesuffix(".")
-                report(f"{failure} The next try is in {pause} s.")
-                await asyncio.sleep(pause)
-                pause = min(2 * pause, MAX_IMPORT_PAUSE_SECONDS)
+                report(f"{failure} Retrying in {delay} s.")
+                await asyncio.sleep(delay)
+                delay = min(2 * delay, MAX_IMPORT_BACKOFF_SECONDS)
                 continue
             if old in pool.slots:
                 pool.slots[old.number], pool.obstacle = new, IMPORTING
@@ -304,12 +306,15 @@ class Pools:
 
 
 def path_of(task: Description) -> str:
-    """The path of the URL at which the pool of a task takes jobs."""
+    """Returns the URL path at which the task's pool accepts jobs."""
     return f"/own/{task.name}" if task.concurrency else "/shared"
 
 
 def layout(tasks: dict[str, Description]) -> dict[str, Any]:
-    """What the peer knows of the tasks. Default values are left out, since an import may compute them."""
+    """Returns the task properties that a reload must not change.
+
+    Parameter defaults are excluded, since they may be computed at import time.
+    """
 
     def without_prose(members: dict[str, Any]) -> dict[str, Any]:
         return {key: it for key, it in members.items() if key not in ("default", "description")}

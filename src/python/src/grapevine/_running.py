@@ -1,4 +1,4 @@
-"""Runs one attempt of a task in this process. A worker's slots and `testing.inline` both do it this way."""
+"""Runs one attempt of a task in this process. Used by both a worker's slots and `testing.inline`."""
 
 import atexit
 import contextlib
@@ -28,19 +28,20 @@ hooks: list[Callable[[], Any]] = []
 def around_job(hook: Hook) -> Hook:
     """Runs each job within a context manager, which sees its exception but cannot suppress it.
 
-    Decorate a function that yields once, or one that returns a context manager. `job` is set meanwhile.
+    Decorate a generator function that yields once, or a function that returns a context manager. `job` is
+    available inside the hook.
     """
     if inspect.isasyncgenfunction(inspect.unwrap(hook)):
-        raise TypeError("A hook cannot be async. An ordinary one also surrounds the jobs of async tasks.")
+        raise TypeError("A hook cannot be async. A synchronous hook also wraps the jobs of async tasks.")
     hooks.append(contextlib.contextmanager(hook) if inspect.isgeneratorfunction(hook) else hook)
     return hook
 
 
 class RunningJob:
-    """The job that this process runs. In a direct call of a task, `id` is empty and progress is ignored."""
+    """The job running in this process. In a direct call of a task, `id` is empty and progress is ignored."""
 
     def __init__(self) -> None:
-        # Jobs overlap only within `testing.inline`. A new thread has no context, and gets the latest job.
+        # Jobs overlap only under `testing.inline`. A new thread has no context, so it sees the latest job.
         self._own: ContextVar[Call] = ContextVar("job")
         self._folder: ContextVar[Path | None] = ContextVar("folder", default=None)
         self._calls: list[Call] = []
@@ -62,7 +63,7 @@ class RunningJob:
 
     @contextlib.contextmanager
     def _in_folder(self) -> Iterator[Path]:
-        """Gives a call outside a job a folder of its own, as it would have on a worker."""
+        """Gives a call outside a job its own folder, as it would have on a worker."""
         token = self._folder.set(folder := Path(tempfile.mkdtemp(dir=_temporary_folder(os.getpid()))))
         try:
             yield folder
@@ -76,7 +77,7 @@ class RunningJob:
 
     @property
     def type(self) -> str:
-        """The name of its task, as a work type."""
+        """The job's work type, which is the name of its task."""
         return self._call.task if self._call else ""
 
     @property
@@ -115,11 +116,11 @@ job = RunningJob()
 
 
 class UnsendableResult(Exception):
-    """The function has done its work, so the job must not run again."""
+    """The result cannot be encoded. The function has already done its work, so the job is not retried."""
 
 
 def run(signature: Signature, call: Call, finish: Callable[[Awaitable[Any]], Any]) -> Body | Failure:
-    """Returns the result or the failure. `finish` runs a coroutine to its end."""
+    """Runs a call and returns its result or failure. `finish` runs a coroutine to completion."""
     failure = None
     try:
         with job._enter(call), contextlib.ExitStack() as stack:
@@ -134,9 +135,9 @@ def run(signature: Signature, call: Call, finish: Callable[[Awaitable[Any]], Any
                 failure = failure_of(error, has_started=function is not None)
                 raise
     except Exception as error:
-        # A hook that fails while it cleans up must not hide the first error, or make a final one a retry.
+        # An error in a hook's cleanup must not hide the original error, or make a permanent one retryable.
         return failure or failure_of(error)
-    return failure or Failure("A hook has suppressed the error of another hook.")
+    return failure or Failure("A hook suppressed an error raised by another hook.")
 
 
 def _result(value: Any, signature: Signature, call: Call) -> Body:
@@ -144,15 +145,15 @@ def _result(value: Any, signature: Signature, call: Call) -> Body:
         for children, check_files in call.fan_outs:
             if children is not value:
                 raise ValueError(
-                    "the value of fan_out has to be returned as it is, or its children never run. To use"
-                    " another task that ends with fan_out, make that a child"
+                    "the value of fan_out must be returned unchanged, or its children never run. To call"
+                    " another task that returns fan_out, make that task a child"
                 )
             check_files()
         result = value if isinstance(value, Body) else encode_result(value, signature.result)
         result.require_absolute_paths()
         return result
     except Exception as error:
-        raise UnsendableResult(f"The task has returned, but its result cannot be sent: {error}.") from error
+        raise UnsendableResult(f"The task returned, but its result cannot be sent: {error}.") from error
 
 
 def failure_of(error: BaseException, has_started: bool = True) -> Failure:
@@ -167,7 +168,7 @@ def failure_of(error: BaseException, has_started: bool = True) -> Failure:
 
 
 def trace_of(error: BaseException) -> str:
-    """Formats a traceback that begins in the user's code."""
+    """Formats a traceback, starting at the first frame in the user's code."""
     frames = error.__traceback__
     own = ("__main__", "asyncio.", "importlib", "grapevine.")
     while frames and frames.tb_frame.f_globals.get("__name__", "").startswith(own):

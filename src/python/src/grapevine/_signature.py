@@ -1,9 +1,9 @@
-"""Turns the arguments of a task into a payload, and a payload into arguments.
+"""Converts a task's arguments to a payload, and a payload back to arguments.
 
-With one parameter the payload is its value, and with several it is an object of their names. A job may have
-been submitted before its task got further parameters, so a payload that is no such object counts as the value
-of the first one. For example, `"a"` and `{"text": "a"}` both fit `def count(text: str, lang: str = "en")`.
-The result of another job is always the value of the first one.
+With one parameter, the payload is the argument itself. With several, it is an object keyed by parameter name.
+A job may have been submitted before its task gained more parameters, so any other payload is passed as the
+first argument. For example, `"a"` and `{"text": "a"}` both match `def count(text: str, lang: str = "en")`.
+The result of another job is always passed as the first argument.
 """
 
 import contextlib
@@ -27,7 +27,7 @@ from grapevine._forms import ARGUMENTS, BINARY, JSON, PIPED, Body, Layout
 
 class _ResultSchema(GenerateJsonSchema):
     def datetime_schema(self, schema: Any) -> dict[str, Any]:
-        """The format date-time promises an offset, which `datetime.now()` lacks."""
+        """Omits the date-time format, because it requires an offset and `datetime.now()` has none."""
         return {"type": "string"}
 
 
@@ -37,7 +37,7 @@ class Signature:
         self._signature = inspect.signature(function)
         self._decoders: dict[str, Decoder] = {}
         self._required: list[str] = []
-        self._others: Decoder | None = None  # This is for **kwargs.
+        self._others: Decoder | None = None  # The decoder for **kwargs.
         for name, parameter in self._signature.parameters.items():
             if parameter.kind is Parameter.VAR_KEYWORD:
                 self._others = self._decoder_of(parameter)
@@ -47,14 +47,14 @@ class Signature:
         self._first = next(iter(self._decoders), "")
         self._is_single = len(self._decoders) == 1 and not self._others
         self.result = Decoder(Any)
-        # An array, for example, has no schema. Its caller gets a list.
+        # Some return types, such as a NumPy array, have no schema. The caller then gets plain JSON.
         with contextlib.suppress(NameError, PydanticUserError):
             self.result = Decoder(self._resolve(self._signature.return_annotation))
 
     def _decoder_of(self, parameter: Parameter) -> Decoder:
         where = f"The parameter {parameter.name} of the task {self._function.__name__}"
         if parameter.kind is Parameter.VAR_POSITIONAL:
-            raise TypeError(f"{where} has a star, but arguments travel by name. Use a list.")
+            raise TypeError(f"{where} is variadic, but arguments are sent by name. Use a list.")
         try:
             annotation = self._resolve(parameter.annotation)
             return Decoder(Optional[annotation] if parameter.default is None else annotation)  # noqa: UP045
@@ -94,7 +94,7 @@ class Signature:
         return [it.schema_error for it in (*self._decoders.values(), self.result) if it.schema_error]
 
     def _default_of(self, name: str) -> dict[str, Any]:
-        """Only plain values are shown. A file's default would be a path on this machine."""
+        """Returns a scalar default for the schema. A file's default is omitted, since it is a local path."""
         default = self._signature.parameters[name].default
         default = default.value if isinstance(default, Enum) else default
         is_plain = isinstance(default, str | int | float) and not self._decoders[name].may_be_file
@@ -107,7 +107,7 @@ class Signature:
         return self.result.adapter.json_schema(mode="serialization", schema_generator=_ResultSchema)
 
     def payload(self, /, *args: Any, **kwargs: Any) -> Body:
-        """Encodes a call. Defaults are left out, so that a worker which lacks a new parameter accepts it."""
+        """Encodes a call. Defaults are omitted, so that a worker lacking a new parameter accepts it."""
         return self._payload(self._named(*args, **kwargs))
 
     def _payload(self, named: dict[str, Any]) -> Body:
@@ -120,13 +120,13 @@ class Signature:
         if body.files:
             return body
         plain = json.loads(b"".join(body))[self._first]
-        # These values would be read as something else without the name of their parameter.
+        # These values would be misinterpreted unless they are wrapped with their parameter's name.
         may_be_arguments = not self._required and (plain is None or isinstance(plain, dict))
         is_ambiguous = only.is_file or self._looks_named(plain) or may_be_arguments
         return Body(ARGUMENTS, body.pieces) if is_ambiguous else encode(plain)
 
     def further_arguments(self, /, *args: Any, **kwargs: Any) -> tuple[Body, str | None]:
-        """Encodes the arguments after the first, and if there are any, also returns the name of the first."""
+        """Encodes the arguments after the first. If there are any, also returns the first one's name."""
         first = self._signature.parameters.get(self._first)
         if not first or first.kind is first.KEYWORD_ONLY:
             raise TypeError(f"The task {self._function.__name__} needs a first parameter for the results.")
@@ -135,7 +135,7 @@ class Signature:
         return self._encode(named), self._first if named else None
 
     def whole_payload(self, value: Any) -> Body:
-        """Encodes what a client calls the payload: the named arguments, or the value of the first one."""
+        """Encodes a payload given to a client: either named arguments, or the value of the first one."""
         first = self._decoders.get(self._first)
         if (
             first
@@ -156,13 +156,13 @@ class Signature:
             more = {name: value} if name in self._decoders else dict(sorted(value.items()))
             if name not in self._decoders and (clashes := more.keys() & self._decoders.keys()):
                 raise TypeError(
-                    f"The keyword {min(clashes)} is also a parameter, but arguments travel by name."
+                    f"The keyword {min(clashes)} clashes with a parameter, since arguments are sent by name."
                 )
             named |= more
         return named
 
     def call(self, payload: Body, folder: Path) -> Callable[[], Any]:
-        """Returns the function with its arguments, whose files are put into the folder. Raises `Mismatch`."""
+        """Binds the function to the payload's arguments, saving files in the folder. Raises `Mismatch`."""
         named = self._arguments(payload, Layout(folder))
         parameters = self._signature.parameters.values()
         leading = [
@@ -191,8 +191,8 @@ class Signature:
             return self._decode({self._first: value} if first else {}, is_json)
         if value is None and not self._required:
             return {}
-        if value == {} and not self._required and first and not _fits(first, value, is_json):
-            return {}  # The job is from the time when the task had no parameter.
+        if value == {} and not self._required and first and not _accepts(first, value, is_json):
+            return {}  # The job was submitted before the task had any parameters.
         if first and self._is_single and is_json:
             return {self._first: first.decode(value, "payload", is_json)}
         if not first or self._looks_named(value):
@@ -200,7 +200,7 @@ class Signature:
                 return self._decode(value, is_json)
             except Mismatch:
                 # The first parameter may be a model that has a field of the same name.
-                if first and self._first in value and not _fits(first, value[self._first], is_json):
+                if first and self._first in value and not _accepts(first, value[self._first], is_json):
                     with contextlib.suppress(Mismatch):
                         return self._decode({self._first: value}, is_json)
                 raise
@@ -211,10 +211,10 @@ class Signature:
         except Mismatch:
             if self._is_single or not isinstance(value, dict):
                 raise
-        return self._decode(value, is_json)  # This names the arguments that are unknown or missing.
+        return self._decode(value, is_json)  # Raises an error that lists unknown or missing arguments.
 
     def _only_files(self, form: Any) -> Field | None:
-        """The files of a form that has nothing else go to the first parameter, unless they name another."""
+        """Returns a form's only field, whatever its name, if it holds files for the first parameter."""
         if not isinstance(form, dict) or len(form) != 1:
             return None
         ((name, field),) = form.items()
@@ -230,7 +230,7 @@ class Signature:
         return self._first in value or (has_known_names and not self._required)
 
     def _decoder_for(self, name: str, value: Any) -> Decoder | None:
-        """A form has only texts, so without an annotation the default tells what they stand for."""
+        """Form fields are strings, so an unannotated parameter's type is inferred from its default."""
         parameter = self._signature.parameters.get(name)
         is_text = isinstance(value, Field) and isinstance(value.values[0], str)
         if is_text and parameter and parameter.annotation is Parameter.empty:
@@ -241,7 +241,7 @@ class Signature:
 
     def _decode(self, named: Any, is_json: bool) -> dict[str, Any]:
         if not isinstance(named, dict):
-            raise Mismatch("payload: The task takes no such value")
+            raise Mismatch("payload: The task does not accept this value")
         errors = [f"{name}: The argument is missing" for name in self._required if name not in named]
         arguments = {}
         for name, value in named.items():
@@ -254,7 +254,7 @@ class Signature:
         return arguments
 
 
-def _fits(decoder: Decoder, value: Any, is_json: bool) -> bool:
+def _accepts(decoder: Decoder, value: Any, is_json: bool) -> bool:
     try:
         decoder.decode(value, "", is_json)
     except Mismatch:

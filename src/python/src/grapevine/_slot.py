@@ -1,8 +1,8 @@
-"""The process of one slot. It imports the tasks once, and then runs one job after another.
+"""A slot's process, which imports the tasks once and then runs jobs one at a time.
 
-Its arguments are the descriptor of a socket to the supervisor, and that of a pipe which closes when the
-supervisor ends. Its stdout and stderr are another pipe, so the job's log also has the output of native code
-and of child processes.
+It takes two file descriptors as arguments: a socket to the supervisor, and a pipe that closes when the
+supervisor exits. Its stdout and stderr are redirected to another pipe, so the job's log also captures the
+output of native code and subprocesses.
 """
 
 import asyncio
@@ -38,7 +38,7 @@ class Slot:
         self.sending = threading.Lock()
         self.messages = connection.makefile("rb")
         self.is_running = False
-        # One loop serves all jobs, so that asynchronous clients can be kept between them.
+        # All jobs share one loop, so that async clients can be reused across jobs.
         self.loop = asyncio.new_event_loop()
 
     def serve(self) -> None:
@@ -51,7 +51,7 @@ class Slot:
         project = os.getcwd()
         while call := self.receive():
             outcome = self.perform(call)
-            # A task may have entered its job's folder, which is about to be deleted.
+            # The task may have changed into its job's folder, which is about to be deleted.
             with contextlib.suppress(OSError):
                 os.chdir(project)
             self.send(outcome)
@@ -88,7 +88,7 @@ class Slot:
         except KeyboardInterrupt:
             if not future.cancel():
                 raise
-        # The coroutine cleans up, and its CancelledError shows where it has waited.
+        # Let the cancelled coroutine clean up. Its CancelledError shows where it was suspended.
         return self.loop.run_until_complete(future)
 
     def interrupt(self, *_: object) -> None:
@@ -107,7 +107,7 @@ class Slot:
                 self.connection.sendall(frame(Progress(*latest)))
 
     def watch(self, lifeline: int) -> None:
-        """Sends progress until the supervisor is gone, and then kills this process and its children."""
+        """Sends progress until the supervisor exits, and then kills this process and its subprocesses."""
         with contextlib.suppress(OSError):
             while not select.select([lifeline], [], [], PROGRESS_SECONDS)[0]:
                 self.send_progress()
@@ -119,7 +119,7 @@ def describe(task: Task[..., Any, Any]) -> Description:
     signature = task._signature()
     for error in signature.schema_errors():
         _report_no_schema(task, error)
-    payload, result = _as_text(task, signature.schema), _as_text(task, signature.result_schema)
+    payload, result = _as_json(task, signature.schema), _as_json(task, signature.result_schema)
     options = {name: it for name, it in task._options.items() if it is not None}
     defaults = as_members(
         {it: options.pop(it, None) for it in ("attempt_timeout", "max_attempts", "backoff")}
@@ -129,8 +129,8 @@ def describe(task: Task[..., Any, Any]) -> Description:
     )
 
 
-def _as_text(task: Task[..., Any, Any], schema: Callable[[], object]) -> str:
-    """A schema only describes its task, so the task also runs without one."""
+def _as_json(task: Task[..., Any, Any], schema: Callable[[], object]) -> str:
+    """Returns a schema as JSON, or "{}" on failure. Schemas are informational, so the task still runs."""
     try:
         # JSON has no infinity and no NaN, so these become null.
         return json.dumps(json.loads(json.dumps(schema()), parse_constant=lambda _: None))
@@ -141,11 +141,11 @@ def _as_text(task: Task[..., Any, Any], schema: Callable[[], object]) -> str:
 
 def _report_no_schema(task: Task[..., Any, Any], error: Exception) -> None:
     reason = str(error).partition("\n")[0]
-    print(f"The task {task.name} runs, but a type of it has no schema: {reason}", file=sys.stderr)
+    print(f"The task {task.name} will run, but one of its types has no schema: {reason}", file=sys.stderr)
 
 
 def end_fork(error: BaseException | None) -> None:
-    """Ends a fork that has left the task's function. It would otherwise answer in place of its parent."""
+    """Exits a forked child that returned from the task, so that it does not reply in its parent's place."""
     code = error.code if isinstance(error, SystemExit) else error and trace_of(error)
     if code is None or isinstance(code, int):
         os._exit(code or 0)
@@ -164,10 +164,10 @@ def main() -> None:
         slot.serve()
     except BaseException as error:
         sys.stderr.write(trace_of(error))
-        # All peers see this, so it leaves out the message, which may have a secret.
+        # All peers can see this failure, so omit the exception message, which may contain a secret.
         name = f" for {error.name}" if isinstance(error, ImportError) and error.name else ""
         if isinstance(error, SyntaxError) and error.filename:
             name = f" in {os.path.basename(error.filename)}, line {error.lineno}"
         with contextlib.suppress(OSError):
             slot.send(Failure(f"It raised {type(error).__name__}{name}."))
-    os._exit(1)  # Threads of the tasks must not keep the process alive.
+    os._exit(1)  # Threads started by tasks must not keep the process alive.

@@ -1,13 +1,13 @@
-"""Serves the tasks of some modules as HTTP endpoints on loopback. `grapevine work` starts this module.
+"""Serves the tasks of the given modules as HTTP endpoints on loopback. `grapevine work` starts this module.
 
-Once they are imported, it prints one line of JSON with its port, its secret, the tasks and their version, and
-another after each reload. An empty line on stdin asks for a reload. The line `restart` says that the peer has
-stopped, so that the tasks may change. The end of stdin ends it with all its slots, so they never outlive
-the peer.
+After the import and after each reload, it prints one line of JSON with its port, its secret, the tasks and
+their version. An empty line on stdin requests a reload. The line `restart` means that the peer has stopped,
+so the reload is allowed to change the tasks. At EOF on stdin, the supervisor and all its slots exit, so they
+never outlive the peer.
 
-The exchange is the contract of all endpoints, in docs/reference/work-types.md, except that files pass
-as paths. A short job is answered at once. A longer one is answered with 202, and each poll then waits for the
-result or brings the latest log.
+The protocol is the HTTP endpoint contract in docs/reference/work-types.md, except that files are passed as
+paths. A short job gets its result in the first response. A longer job gets a 202, and each poll then returns
+either the result or the latest log output.
 """
 
 import argparse
@@ -41,9 +41,9 @@ from grapevine._pool import (
 POLL_SECONDS = 0.5
 HEAD_SECONDS = 30
 MAX_TRACE_LENGTH = 50_000
-WORKSPACE = re.compile(r"/tmp/grapevine-job-\d+/")  # This is in the path of each attempt's folder.
+WORKSPACE = re.compile(r"/tmp/grapevine-job-\d+/")  # Appears in the path of every attempt's folder.
 
-# The status and the further members by which the peer tells the failures apart.
+# The HTTP status and extra JSON members by which the peer distinguishes the causes of failure.
 ANSWERS: dict[Cause, tuple[int, dict[str, bool]]] = {
     Cause.ERROR: (500, {}),
     Cause.BAD_INPUT: (422, {}),
@@ -54,7 +54,7 @@ ANSWERS: dict[Cause, tuple[int, dict[str, bool]]] = {
 
 
 class Exchange:
-    """One request on its own connection. The only client is the peer, which always sends a length."""
+    """One request on its own connection. The only client is the peer, which always sends Content-Length."""
 
     def __init__(self, head: bytes, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         first, *lines = head.decode("latin-1").strip().split("\r\n")
@@ -87,7 +87,7 @@ class Exchange:
         for chunk in result:
             self.writer.write(chunk)
             await self.writer.drain()
-            await asyncio.sleep(0)  # drain lets no other exchange run while the peer reads fast enough.
+            await asyncio.sleep(0)  # drain() does not yield to other tasks while the peer keeps up.
 
     def _head(self, status: int, headers: dict[str, str], location: str = "") -> bytes:
         pool = self.pool
@@ -114,7 +114,7 @@ class Endpoints:
             timeout.cancel()
             await self.route(exchange)
         except (EOFError, ConnectionError, ValueError, asyncio.LimitOverrunError, asyncio.CancelledError):
-            pass  # This was a probe or a stranger, or the peer has given the job up.
+            pass  # A health probe, an unknown client, or a request that the peer abandoned.
         finally:
             writer.close()
 
@@ -146,17 +146,17 @@ class Endpoints:
             exchange.fail(Failure(pool.obstacle, cause=Cause.NOT_STARTED))
 
     async def poll(self, run: Run, exchange: Exchange) -> None:
-        """Answers with the outcome if that comes soon, and otherwise with the news."""
+        """Responds with the outcome if it is ready soon, and otherwise with the latest log and progress."""
         await asyncio.wait([run.outcome], timeout=POLL_SECONDS)
         if exchange.reader.at_eof() or exchange.reader.exception():
-            # The peer closes the connection when it gives the job up. It may still ask for the traceback.
+            # The peer closes the connection when it abandons the job, but may still request the traceback.
             run.cancel()
             asyncio.get_running_loop().call_later(KILL_SECONDS, self.forget, run)
             return
         outcome = run.outcome.result() if run.outcome.done() else None
         log, run.log = run.log, ""
         if outcome is None or (log and isinstance(outcome, Body)):
-            # A result has no room for the log, so the last lines go ahead of it with a redirect.
+            # A result response cannot carry the log, so the last lines are sent first, in a redirect.
             progress = dataclasses.asdict(run.progress) if run.progress else {}
             return exchange.answer(303 if outcome else 202, {**progress, "log": log}, location_of(run))
         try:
@@ -168,7 +168,7 @@ class Endpoints:
             self.forget(run)
 
     async def interrupt(self, run: Run, exchange: Exchange) -> None:
-        """Answers with where the function was: as a traceback, or in the log if it does not end at once."""
+        """Cancels a run and responds with its traceback, or with a stack dump in the log if it hangs."""
         self.forget(run)
         await asyncio.wait([run.outcome], timeout=1)
         if not run.outcome.done():
@@ -199,22 +199,22 @@ async def work(endpoints: Endpoints) -> None:
     await endpoints.pools.load()
     server = await asyncio.start_server(endpoints.serve, "127.0.0.1", 0, backlog=1024)
     endpoints.port = server.sockets[0].getsockname()[1]
-    tell_peer(endpoints)
+    notify_peer(endpoints)
     while await changed.wait():
         changed.clear()
         await reload(endpoints)
 
 
-def tell_peer(endpoints: Endpoints, **news: object) -> None:
+def notify_peer(endpoints: Endpoints, **extra: object) -> None:
     pools = endpoints.pools
     tasks = [{**dataclasses.asdict(task), "path": path_of(task)} for task in pools.tasks.values()]
     state = {"port": endpoints.port, "secret": endpoints.secret, "tasks": tasks, "version": pools.version()}
-    print(json.dumps(state | news), flush=True)
+    print(json.dumps(state | extra), flush=True)
 
 
 async def watch(modules: list[str], changed: asyncio.Event) -> None:
-    """Sets the event whenever a Python file changes below the current folder, or that of a named file."""
-    import watchfiles  # Only a worker with --reload pays for this import.
+    """Sets the event when a Python file changes under the current folder or a listed file's folder."""
+    import watchfiles  # Imported lazily, since only --reload needs it.
 
     folders = {Path.cwd(), *(Path(it).absolute().parent for it in modules if it.endswith(".py"))}
     environments = [sys.prefix + os.sep] if Path.cwd() in Path(sys.prefix).parents else []
@@ -223,28 +223,28 @@ async def watch(modules: list[str], changed: asyncio.Event) -> None:
     def wanted(change: watchfiles.Change, path: str) -> bool:
         return not WORKSPACE.search(path) and is_code(change, path)
 
-    for polls in None, True:  # The system may have too few watches for a large folder.
+    for polls in None, True:  # Fall back to polling if the system runs out of file watches.
         try:
             async for _ in watchfiles.awatch(
                 *folders, watch_filter=wanted, force_polling=polls, ignore_permission_denied=True
             ):
                 changed.set()
         except OSError as error:
-            report(f"The files cannot be {'polled' if polls else 'watched, so they are polled'}: {error}")
+            report(f"The files cannot be {'polled' if polls else 'watched, so polling is used'}: {error}")
 
 
 async def reload(endpoints: Endpoints, is_restart: bool = False) -> None:
     pools, step = endpoints.pools, "START" if is_restart else None
     try:
         await pools.load(may_change=is_restart)
-        tell_peer(endpoints, step=step)
+        notify_peer(endpoints, step=step)
         report(f"Reloaded {', '.join(pools.program.modules)}. Running jobs finish with the old code.")
     except (ImportFailed, OSError) as failure:
         if isinstance(failure, TasksChanged) and endpoints.watches:
-            tell_peer(endpoints, step="STOP")
+            notify_peer(endpoints, step="STOP")
             report("The tasks have changed, so the worker restarts once its running jobs have finished.")
         else:
-            tell_peer(endpoints, step=step, failure=str(failure))
+            notify_peer(endpoints, step=step, failure=str(failure))
             report(f"{failure} The old code keeps running.")
 
 
@@ -270,7 +270,7 @@ def main() -> None:
     parser.add_argument("--max-jobs", type=int, default=0)
     parser.add_argument("--reload", action="store_true")
     given = parser.parse_args()
-    os.setsid()  # Signals from the terminal are for the peer, which lets running jobs finish.
+    os.setsid()  # Only the peer should receive terminal signals, so that running jobs can finish.
     pools = Pools(Program(given.modules, given.only, {}), given.concurrency, given.max_jobs)
     endpoints = Endpoints(pools, given.reload)
     try:

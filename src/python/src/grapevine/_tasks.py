@@ -1,4 +1,4 @@
-"""The decorator that declares a task, and the object by which its jobs are submitted."""
+"""The `task` decorator, and the `Task` object through which jobs are submitted."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ declared: dict[str, Task[..., Any, Any]] = {}
 
 
 class Task(Generic[P, Returned, R]):
-    """A function that workers can run. Calling it runs it here, and `submit` makes a job of the call."""
+    """A function that workers can run. Calling it runs it locally, and `submit` runs it as a job."""
 
     def __init__(
         self,
@@ -48,7 +48,7 @@ class Task(Generic[P, Returned, R]):
     ) -> None:
         functools.update_wrapper(self, function)
         self.function, self.name, self.concurrency, self.keep_slot = function, name, concurrency, keep_slot
-        # Annotations may name classes that the module defines later, so they are read at the first use.
+        # Annotations may refer to classes defined later in the module, so they are resolved on first use.
         self._signature = functools.cache(lambda: Signature(function))
         self._options = _checked(options)
         self._client: Client | AsyncClient | None = None
@@ -80,7 +80,7 @@ class Task(Generic[P, Returned, R]):
         return Child(_entry(self, payload), self._signature(), payload)
 
     def submit(self, /, *args: P.args, **kwargs: P.kwargs) -> Job[R]:
-        """Submits a job. Raises TypeError or ValueError at once if the arguments cannot be sent."""
+        """Submits a job. Raises TypeError or ValueError immediately if the arguments cannot be sent."""
         client = self._client or _default_clients()[0]
         if not isinstance(client, Client):
             raise TypeError("submit needs a Client. With an AsyncClient, use submit_async.")
@@ -88,14 +88,14 @@ class Task(Generic[P, Returned, R]):
         return Job(complete(client._calls._submit(self.name, payload, self._key, self._options, result)))
 
     def replay(self, job_id: str) -> R:
-        """Calls this code here, with the arguments and files of a stored job, so that any debugger works.
+        """Runs the task locally with the arguments and files of a stored job, so that you can debug it.
 
-        It is a direct call within the hooks of `around_job`, and changes nothing about the job. Raises
-        `GrapevineError` if the job is of another task, or its files are gone.
+        This is a direct call wrapped in the `around_job` hooks, and does not affect the stored job. Raises
+        `GrapevineError` if the job belongs to another task, or its files have been deleted.
         """
         client = self._client or _default_clients()[0]
         if not isinstance(client, Client):
-            raise TypeError("replay needs a Client, and no AsyncClient.")
+            raise TypeError("replay needs a Client, not an AsyncClient.")
         with job._in_folder() as folder, contextlib.ExitStack() as stack:
             payload = complete(client._calls.job(job_id)._payload(self.name, folder))
             for hook in hooks:
@@ -114,12 +114,12 @@ class Task(Generic[P, Returned, R]):
 def _checked(options: Options) -> dict[str, Any]:
     if unknown := options.keys() - Options.__annotations__:
         raise TypeError(
-            f"{min(unknown)} is no option of a job. Those are {', '.join(Options.__annotations__)}."
+            f"{min(unknown)} is not a job option. Valid options are {', '.join(Options.__annotations__)}."
         )
     for name in ("timeout", "attempt_timeout", "delay", "priority"):
         if isinstance(options.get(name), int | float):
             raise TypeError(
-                f"{name} is no number, but a text such as {'HIGH' if name == 'priority' else '30s'}."
+                f"{name} must be a string such as {'HIGH' if name == 'priority' else '30s'}, not a number."
             )
     return dict(options)
 
@@ -163,18 +163,22 @@ def task(
     keep_slot: bool = False,
     **options: Unpack[Options],
 ) -> Any:
-    """Makes a function a work type, whose `name` is by default the function's with hyphens for underscores.
+    """Declares a function as a work type.
 
-    Pydantic checks the arguments against their annotations. The content of a `Path` or of `bytes` travels
-    with the job, also within other values and in the result. The function may be `async`.
+    `name` defaults to the function name, with underscores replaced by hyphens.
 
-    All tasks of a worker share its slots, each of which is a process. With `concurrency`, a task has so many
-    slots of its own instead. A slot is replaced after any exception but `BadInput`, unless `keep_slot` is
-    set, as for a model that takes long to load. The other options go with each job that `submit` makes.
-    A job that is submitted by name gets only `attempt_timeout`, `max_attempts` and `backoff`, and only from
-    a requester that runs this task itself.
+    Pydantic validates the arguments against their annotations. The content of any `Path` or `bytes` in the
+    arguments or the result is transferred with the job, even if nested. The function may be `async`.
 
-    By default a job has three attempts of ten minutes. A timeout raises `KeyboardInterrupt` in the function.
+    All tasks of a worker share its slots, each of which is a process. With `concurrency`, the task gets that
+    number of dedicated slots instead. A slot's process is replaced after any exception other than `BadInput`,
+    unless `keep_slot` is set, which is useful for a model that is slow to load.
+
+    The other options apply to every job that `submit` creates. A job submitted by type name gets only
+    `attempt_timeout`, `max_attempts` and `backoff`, and only if its requester also runs this task.
+
+    By default a job gets three attempts of ten minutes each. A timeout raises `KeyboardInterrupt` in the
+    function.
     """
     if concurrency is not None and (not isinstance(concurrency, int) or concurrency < 1):
         raise ValueError("The concurrency of a task must be a whole number of at least 1.")
@@ -183,13 +187,13 @@ def task(
         type = (name or function.__name__).replace("_", "-")
         if not re.fullmatch(r"[a-z][a-z0-9.-]{0,63}(?<![.-])", type):
             raise ValueError(
-                f"Rename the task {function.__name__}, or use @task(name=...): a work type has up to 64"
-                " lower-case letters and digits, with hyphens or dots between them."
+                f"Rename the task {function.__name__}, or use @task(name=...): a work type name can have"
+                " up to 64 lower-case letters and digits, with hyphens or dots between them."
             )
         if inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function):
-            raise TypeError(f"The task {function.__name__} yields. Return a list or a file instead.")
+            raise TypeError(f"The task {function.__name__} is a generator. Return a list or a file instead.")
         if type in declared and not _is_same(declared[type].function, function):
-            raise ValueError(f"Two functions are the task {type}. Give one of them @task(name=...).")
+            raise ValueError(f"Two functions share the task name {type}. Give one of them @task(name=...).")
         declared[type] = Task(function, type, concurrency, keep_slot, options)
         return declared[type]
 
@@ -197,7 +201,7 @@ def task(
 
 
 def _is_same(one: Callable[..., Any], other: Callable[..., Any]) -> bool:
-    """A module may be imported twice, for example as a script and by its name."""
+    """Whether both are the same function. A module may be imported twice, as a script and by name."""
     files = {inspect.getfile(inspect.unwrap(it)) for it in (one, other)}
     return one.__name__ == other.__name__ and (one.__module__ == other.__module__ or len(files) == 1)
 
@@ -213,22 +217,23 @@ def fan_out(
     **kwargs: P.kwargs,
 ) -> S: ...
 def fan_out(children: Iterable[Child[Any]], /, then: Any = None, *args: Any, **kwargs: Any) -> Any:
-    """Ends a task with up to 100 000 children. Return this value as it is; it stands for the job's result.
+    """Splits a job into up to 100 000 children. The task must return this value unchanged.
 
-    That result is the list of the children's results, in order. With `then`, it is the result of that task,
-    which gets the list as its first argument, followed by the further arguments. The children are made once
-    the task has returned, and its job waits for them without a slot. If one fails for good, so does the job.
+    The job's result is the list of the children's results, in order. With `then`, it is instead the result of
+    that task, which receives the list as its first argument, followed by `args` and `kwargs`. The children
+    are created after the task returns, and the job waits for them without holding a slot. If a child fails
+    permanently, so does the job.
 
     The job also fails if it does not return this value, or if a child's file has changed since `Task.job`.
-    Children have the priority and labels of their parent. An option that they cannot have raises TypeError.
+    Children inherit their parent's priority and labels. An option not allowed for children raises TypeError.
 
-    Outside a job, as in a direct call of the task, the children and `then` are called here, in order.
+    Outside a job, as in a direct call of the task, the children and `then` run locally, in order.
     """
     children = list(children)
     if not all(isinstance(child, Child) for child in children):
-        raise TypeError("fan_out takes calls such as read_page.job(page), and no results or submitted jobs.")
+        raise TypeError("fan_out takes calls such as read_page.job(page), not results or submitted jobs.")
     if then is None and (args or kwargs):
-        raise TypeError("The further arguments of fan_out are for the task that `then` names.")
+        raise TypeError("Extra arguments to fan_out require a `then` task to receive them.")
 
     def check_files() -> None:
         for child in children:
@@ -252,7 +257,7 @@ def _entry(task: Task[..., Any, Any], payload: Body, **members: Any) -> tuple[di
     for name, value in given.items():
         if value is not None and name not in _OWN and not _is_inherited(name, value):
             raise TypeError(
-                f"A child cannot have {name}, but only {', '.join(sorted(_OWN))}. It has the priority and the"
+                f"A child cannot have {name}, only {', '.join(sorted(_OWN))}. It inherits the priority and"
                 f" labels of its parent, so {task.name} may declare only those that the parent declares."
             )
     members |= {name: value for name, value in task._options.items() if name in _OWN}

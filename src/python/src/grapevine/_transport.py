@@ -1,4 +1,4 @@
-"""The input and output of the clients, once with asyncio and once blocking. All their logic is elsewhere."""
+"""The clients' I/O layer, in an asyncio and a blocking variant. It contains no client logic."""
 
 import asyncio
 import contextlib
@@ -24,18 +24,18 @@ def complete(call: Awaitable[T]) -> T:
         call.__await__().send(None)
     except StopIteration as end:
         return cast(T, end.value)
-    raise AssertionError("A blocking call has waited for an event loop.")
+    raise AssertionError("A blocking call tried to await the event loop.")
 
 
 class Transport:
     """Sends requests with asyncio.
 
-    Each process and each event loop has its own connections. Two forks that shared one would read each
-    other's answers.
+    Each process and each event loop has its own connection pool. Forked processes that shared a connection
+    would read each other's responses.
     """
 
     stand_in: ClassVar[Callable[[httpx.Request, Body], httpx.Response] | None] = None
-    """Answers in place of all peers, within `testing.inline`."""
+    """Handles all requests in place of a peer while `testing.inline` is active."""
 
     def __init__(self, url: str) -> None:
         self._is_local = _is_loopback(httpx.URL(url).host)
@@ -47,14 +47,14 @@ class Transport:
             for other in list(self._pools):
                 if other[0] != owner[0] or (other[1] and other[1].is_closed()):
                     self._pools.pop(other, None)
-            # Given a transport, httpx ignores the proxies of the environment, which would see the key.
+            # An explicit transport makes httpx ignore proxy variables, so no proxy sees a local peer's key.
             transport = direct(limits=_LIMITS) if self._is_local else None
             self._pools.setdefault(owner, client(limits=_LIMITS, transport=transport))
         pool: T = self._pools[owner]
         return pool
 
     async def send(self, body: Body | None, **request: Any) -> httpx.Response:
-        """Returns a response whose content is still to be read with `chunks`, and which needs `release`."""
+        """Returns a streaming response. The caller reads it with `chunks` and must `release` it."""
         pool = self._pool(asyncio.get_running_loop(), httpx.AsyncClient, httpx.AsyncHTTPTransport)
         return await pool.send(httpx.Request(content=body and self._read(body), **request), stream=True)
 
@@ -76,11 +76,11 @@ class Transport:
         await asyncio.sleep(seconds)
 
     async def compute(self, function: Callable[..., T], *args: Any) -> T:
-        """Calls a function that may read or write files."""
+        """Calls a function that may block on file I/O, without blocking the event loop."""
         return await asyncio.to_thread(function, *args)
 
     async def each(self, function: Callable[[T], Awaitable[None]], items: Iterable[T]) -> None:
-        """Calls the function for a few items at a time. No call is still running when an error is raised."""
+        """Calls the function on each item with limited concurrency. All calls have ended when this raises."""
         remaining = iter(items)
 
         async def work() -> None:

@@ -1,4 +1,4 @@
-"""Lets the tests of an application run its tasks without a peer."""
+"""Lets an application's tests run its tasks without a peer."""
 
 import asyncio
 import contextlib
@@ -26,10 +26,10 @@ __all__ = ["inline"]
 
 @contextlib.contextmanager
 def inline() -> Iterator[list[dict[str, Any]]]:
-    """Runs each job that this process submits at once, and yields a list of their states.
+    """Runs every job that this process submits synchronously, and yields a list of the jobs' states.
 
-    Arguments and results pass through the real encoding, and hooks run. A job has one attempt, whose error
-    `result` raises as `JobFailed`. Options such as delays and keys have no effect, and schedules never tick.
+    Arguments and results go through the real encoding, and hooks run. Each job gets one attempt, and `result`
+    raises `JobFailed` if it fails. Options such as delays and keys have no effect, and schedules never fire.
     """
     peer, outer = _InlinePeer(), Transport.stand_in
     Transport.stand_in = peer.answer
@@ -40,7 +40,7 @@ def inline() -> Iterator[list[dict[str, Any]]]:
 
 
 class _InlinePeer:
-    """Answers the calls that the clients make."""
+    """A fake peer that handles the clients' requests in this process."""
 
     def __init__(self) -> None:
         self.jobs: list[dict[str, Any]] = []
@@ -76,10 +76,10 @@ class _InlinePeer:
             case ["jobs", _, "files", digest]:
                 return httpx.Response(200, content=b"".join(self._files[digest]))
             case ["jobs", _, "cancel"]:
-                return httpx.Response(409, json={"detail": "The job has ended already."})
+                return httpx.Response(409, json={"detail": "The job has already finished."})
             case ["jobs", _, "log" | "release"] | ["schedules", _]:
                 return httpx.Response(200)
-        return httpx.Response(404, json={"detail": "No such job has ended within inline()."})
+        return httpx.Response(404, json={"detail": "No such job was run within inline()."})
 
     def _submit_json(self, request: dict[str, Any]) -> dict[str, Any]:
         source = request.get("payloadFrom")
@@ -194,7 +194,7 @@ def _in_memory(body: Body) -> Body:
 
 
 def _finish(awaitable: Awaitable[Any]) -> Any:
-    """Uses another thread, because this one may have a running event loop."""
+    """Runs an awaitable on another thread, because this one may already have a running event loop."""
     with ThreadPoolExecutor(1) as thread:
         return thread.submit(
             contextvars.copy_context().run, asyncio.run, asyncio.wait_for(awaitable, None)

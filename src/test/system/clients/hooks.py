@@ -14,24 +14,24 @@ BEYOND_SCHEMAS = re.compile(
         [
             # They depend on the settings of the peer, or on what it knows.
             r"the grapevine\.jobs\.max-",
-            r"names an unknown machine",
-            r"which is no stored job or batch",
-            r"does not have this file any more",
+            r"does not match any known peer",
+            r"which is not a stored job or batch",
+            r"no longer has this file",
             # They relate two parameters, or a parameter and the body.
             r"must not differ from the type in the body",
             r"must be the SHA-256 of the body",
             r'"parameter":"type","detail":"is required',
-            r"must name each label once",
+            r"must specify each label only once",
             r"must be left out if the job has runAt",
             r"since the schedule decides when the job runs",
             r"needs a concurrencyKey",
-            r"which a duplicate would lose",
-            r"Send either the types of a worker",
-            r"A pool needs types",
-            r"or another filter must be in the query",
+            r"because a duplicate would lose",
+            r"Send either a worker's work types",
+            r"A pool needs at least one work type",
+            r"or another filter is required",
             # A pattern sets no bound on a duration or a time, and says nothing of the JSON in a parameter.
             r"must be at most ten years ahead",
-            r"is required: the first pause",
+            r"is required: the first delay",
             r"must be a duration from 0.1 seconds to 366 days",
             r'"parameter":"(backoff|requirements)',
             # No pattern says which cron expressions ever come due, or which time zones Java knows.

@@ -114,7 +114,7 @@ def journey():
     interrupt("The relay is killed", laptop, pc, relays, lambda one: one.process.kill())
 
     travel(laptop, "lan-office", "192.168.3.10", pc)
-    laptop.reaches(pc, "DIRECT", "at once")
+    laptop.reaches(pc, "DIRECT", "simultaneously")
     # A busy stream stays on the relay until the direct connection is five seconds old.
     until("the jobs leave the relay", lambda: measure("NAT to NAT after the punch", laptop, pc, silent) < 8e6)
 

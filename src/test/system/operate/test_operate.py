@@ -196,7 +196,7 @@ def join_and_leave(first, other):
     stop = other.start(f"GRAPEVINE_INVITATION={invitation(first)} grapevine serve --join")
     first.until('grapevine members | grep "other-machine *connected"')
 
-    first.do(block("network", "doctor"), "connected with one other peer")
+    first.do(block("network", "doctor"), "connected to one other peer")
     first.do(block("access", "KEY=$(cat"), "items")
     first.do(block("monitoring", "curl"), "grapevine_connections")
     first.save("backup.sh", block("maintenance", "sqlite3"))
@@ -230,7 +230,7 @@ def run_as_service(first, other):
     other.until(
         'cd /var/lib/grapevine && sudo -u grapevine java -jar /opt/grapevine/grapevine.jar members | grep "laptop *connected"'
     )
-    first.do("grapevine remove gpu-box; grapevine doctor", "is removed")
+    first.do("grapevine remove gpu-box; grapevine doctor", "was removed")
     other.run("sudo systemctl stop grapevine")
 
 

@@ -1,8 +1,7 @@
-"""Keeps the jar in Spring Boot's extracted layout, with the JDK's AOT cache (JEP 514).
+"""Speeds up startup by caching the extracted Spring Boot jar and the JDK's AOT cache (JEP 514).
 
-The first peer starts without them, and has them made in the background. Java checks the cache against
-itself and the jars, and ignores one that does not fit. It crashes on a damaged one, so each start
-compares checksums first.
+The first peer starts without the cache and builds it in the background. The JVM ignores a cache that does not
+match its own version or the jars, but it crashes on a corrupt one, so every start verifies checksums first.
 """
 
 import contextlib
@@ -30,7 +29,7 @@ OWN_FOLDER = re.compile("aot-[0-9a-f]{16}")
 
 
 def folder() -> Path:
-    """Each installation has its own folder. Raises OSError unless only this user can put code there."""
+    """Returns this installation's cache folder. Raises OSError if other users could write to it."""
     root = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "grapevine")
     root.mkdir(mode=0o700, parents=True, exist_ok=True)
     if root.stat().st_uid != os.getuid() or root.stat().st_mode & 0o022:
@@ -71,20 +70,21 @@ def lock(path: Path, kind: int) -> int:
 
 
 def has_memory_limit() -> bool:
-    """Whether this is a container with a limit, where a training run would take the memory of the jobs."""
+    """Whether a cgroup memory limit applies, in which case a training run could starve the jobs."""
     for name in "memory.max", "memory/memory.limit_in_bytes":
-        # For no limit, cgroup v2 has the word "max", and v1 has almost 2 ** 63.
+        # Without a limit, cgroup v2 reports "max" and v1 reports almost 2 ** 63.
         with contextlib.suppress(OSError, ValueError):
             return int(Path("/sys/fs/cgroup", name).read_text()) < 1 << 62
     return False
 
 
 def jar_options(is_peer: bool) -> list[str]:
-    """Returns the options that name the jar. If a peer finds no cache, this also begins to make one."""
+    """Returns the JVM options that select the jar. For a peer, starts building the cache if it is missing."""
     with contextlib.suppress(OSError, RuntimeError, ValueError):
         if is_complete(cache := folder()):
             cache.touch()
-            os.set_inheritable(lock(cache, fcntl.LOCK_SH), True)  # Java keeps it while it needs the jars.
+            # The JVM inherits this lock, which prevents the jars from being deleted while it runs.
+            os.set_inheritable(lock(cache, fcntl.LOCK_SH), True)
             return [
                 f"-XX:AOTCache={cache}/grapevine.aot",
                 "-Xlog:aot*=off,cds*=off",
@@ -98,7 +98,7 @@ def jar_options(is_peer: bool) -> list[str]:
     return ["-jar", str(JAR)]
 
 
-def make() -> None:
+def build() -> None:
     cache = folder()
     with tempfile.TemporaryDirectory(prefix="grapevine-") as home:
         lock(cache.parent, fcntl.LOCK_EX)
@@ -126,17 +126,17 @@ def make() -> None:
         (cache / "contents").write_text(contents(cache))
 
 
-def make_if_peer_lasts(pid: int) -> None:
-    """Leaves the processors to the peer's start, and ends with a peer that only runs for a moment."""
+def build_after_delay(pid: int) -> None:
+    """Builds the cache after a delay, so as not to slow the peer's startup. Gives up if the peer exits."""
     os.nice(19)
     for _ in range(DELAY_SECONDS):
         time.sleep(1)
         os.kill(pid, 0)
-    make()
+    build()
 
 
 if __name__ == "__main__":
     if len(sys.argv) == 1:
-        make()
-    elif os.fork() == 0:  # Java would never reap a child that it has not started.
-        make_if_peer_lasts(int(sys.argv[1]))
+        build()
+    elif os.fork() == 0:  # Detach, because the JVM would never reap a child that it did not start.
+        build_after_delay(int(sys.argv[1]))

@@ -1,7 +1,7 @@
-# A network of four peers in one process, for trying things out: this one asks, three others work.
+# A demo network of four peers in one process: one requester and three workers.
 spring:
   config:
-    # The settings of a built-in work type are unknown in a build without it, so each brings its own.
+    # Each built-in work type provides its own file, because a build without it would reject its settings as unknown.
     import:
       - optional:classpath:io/grapevine/llm/local.yaml
       - optional:classpath:io/grapevine/scraper/local.yaml
@@ -10,7 +10,7 @@ grapevine:
   access:
     open: true
     key-file: data/local/access.key
-  # Every local user is its administrator, so it must not have the keys and jobs of a real peer in data/.
+  # Every local user has admin rights on this peer, so keep its keys and jobs apart from those of a real peer in data/.
   identity:
     key-file: data/local/peer.key
   storage:

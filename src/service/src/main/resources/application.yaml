@@ -7,22 +7,22 @@ spring:
     virtual:
       enabled: true
   lifecycle:
-    # This does not cut the drain of the peer short, which grapevine.jobs.drain-limit bounds.
+    # This does not limit the peer's drain, which is bounded by grapevine.jobs.drain-limit.
     timeout-per-shutdown-phase: 25s
   mvc:
     problemdetails:
-      # Problems are made in io.grapevine.rest.problem.
+      # Problem responses are created in io.grapevine.rest.problem.
       enabled: false
     formcontent:
       filter:
         enabled: false
   security:
     filter:
-      # What the container dispatches by itself was let in before.
+      # Skip internal dispatches (async, error), because the original request was already authorized.
       dispatcher-types: request
   servlet:
     multipart:
-      # No call takes a form; parsing one could only fail.
+      # Forms are streamed by io.grapevine.work.http.FormReader, so the container must not parse them.
       enabled: false
   web:
     error:
@@ -30,32 +30,32 @@ spring:
         enabled: false
     resources:
       cache:
-        # All files of a reproducible build have the same date, so it does not tell an old one from a new one.
+        # All files in a reproducible build have the same timestamp, so Last-Modified cannot detect a new version.
         use-last-modified: false
 
 logging:
-  # There is one application in this log.
+  # The application name would be the same on every line.
   include-application-name: false
   level:
-    # io.grapevine.service.ReadyMessage says where the service is.
+    # io.grapevine.service.ReadyMessage already logs the service's address.
     org.apache.catalina.core: warn
     org.springframework.boot.tomcat: warn
     org.springframework.boot.web.context.servlet: warn
     org.springframework.boot.actuate.endpoint.web: warn
-    # It warns, with a stack trace, when its goodbye cannot leave from an address that is gone.
+    # JmDNS logs a stack trace when it cannot send its goodbye packet from an address that no longer exists.
     javax.jmdns: error
-    # What the store has to say of itself is said by io.grapevine.storage.
+    # io.grapevine.storage already logs database problems.
     com.zaxxer.hikari: error
     org.sqlite: off
-    # Why a start failed is said at its end, in a sentence.
+    # StartupFailureAnalyzer already explains why startup failed.
     org.springframework.boot.web.server.servlet.context: error
     org.hibernate.validator: error
     org.springframework.boot.autoconfigure.logging.ConditionEvaluationReportLogger: warn
-    # Says at each stop that it stops twice.
+    # OpenTelemetry logs a message about a duplicate shutdown on every stop.
     io.opentelemetry: warn
     # Many sites have unknown lines in their robots.txt.
     crawlercommons: error
-    # A client's mistake is answered to the client.
+    # Client errors are reported to the client and need not be logged.
     org.apache.coyote.http11: warn
     org.apache.tomcat.util.http: warn
     org.springframework.web.servlet.mvc.support: error
@@ -63,18 +63,18 @@ logging:
     org.springframework.web.servlet.DispatcherServlet: warn
 
 server:
-  # Other machines reach this peer only if this is set to one of its other addresses, or to 0.0.0.0 for all.
+  # To accept connections from other machines, set this to an external address, or to 0.0.0.0 for all interfaces.
   address: 127.0.0.1
   port: 8080
   shutdown: graceful
   tomcat:
-    # There are no sessions to expire, so an idle peer need not wake for them.
+    # There are no HTTP sessions to expire, so an idle peer need not wake up often.
     background-processor-delay: 5m
-    # Behind a proxy neither the scheme nor the host is known for certain.
+    # Behind a proxy, the external scheme and host are not reliably known.
     use-relative-redirects: true
-    # A connection beyond this backlog is tried again after a second, and later jobs overtake its job.
+    # If the backlog overflows, TCP retries the connection after a second, so jobs submitted later would overtake it.
     accept-count: 1024
-    # A refused body is read and dropped up to this size, so that its client sees the answer instead of a broken connection.
+    # Discard up to this much of a rejected request body, so that the client receives the error instead of a connection reset.
     max-swallow-size: 64MB
 
 management:
@@ -86,14 +86,15 @@ management:
     health:
       probes:
         enabled: true
-      # Where no key is needed every client may read.
+      # If the API is open, every client has this role.
       show-details: when-authorized
       show-components: when-authorized
       roles: metrics
       group:
         liveness:
           include: livenessState, loop
-        # Without the store: peers that share a database lose it together, and answer with 503 and Retry-After then.
+        # The store is excluded, because all peers that share a database would become unready together. They return 503 with
+        # Retry-After instead.
         readiness:
           include: readinessState, network
 
@@ -110,7 +111,7 @@ springdoc:
     urls-primary-name: API
     display-request-duration: true
     try-it-out-enabled: true
-    # The values of the enums in answers are listed as x-extensible-enum.
+    # Show x-extensible-enum, which lists the enum values in responses.
     show-extensions: true
     # Examples run against this peer; nothing is sent to an outside validator.
     validator-url: none

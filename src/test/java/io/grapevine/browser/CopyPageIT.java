@@ -91,7 +91,7 @@ class CopyPageIT extends PageFixture {
 
     browser.click("Submit");
     browser.see("has this unique key");
-    browser.fill("Further options", "{}");
+    browser.fill("Other options", "{}");
     browser.click("Submit");
 
     browser.see("Succeeded after");

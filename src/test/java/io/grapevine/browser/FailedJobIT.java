@@ -78,7 +78,7 @@ class FailedJobIT {
           awaitAddress("Open", () -> Files.readString(folder.resolve("log"))) + "#/new?type=price");
       browser.choose("#file", Files.writeString(folder.resolve("order.txt"), "Three apples"));
       browser.click("Options");
-      browser.fill("Attempts", "2");
+      browser.fill("Maximum attempts", "2");
       browser.click("Submit");
       browser.see("Failed after");
 

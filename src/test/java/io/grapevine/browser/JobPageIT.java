@@ -99,14 +99,14 @@ class JobPageIT extends PageFixture {
     start("pod-b", 0, "worker", secret, "--grapevine.network.bootstrap=" + address);
     await()
         .atMost(Duration.ofMinutes(1))
-        .until(() -> !peer("pod-a").getBean(PeerNames.class).bearers("pod-b").isEmpty());
+        .until(() -> !peer("pod-a").getBean(PeerNames.class).peersNamed("pod-b").isEmpty());
     browser.open(page("pod-a") + "#/add");
 
     browser.see("pod-b connected administrator");
     assertThat(browser.text()).doesNotContain("Remove");
     browser.fill("Work types", "embed");
     browser.click("Invite a worker");
-    browser.see("when it asks: grapevine-");
+    browser.see("when prompted: grapevine-");
 
     for (String pod : List.of("pod-a", "pod-b")) {
       peer(pod).close();
@@ -154,7 +154,7 @@ class JobPageIT extends PageFixture {
     browser.fill("More", "{\"title\":\"first\",\"seed\":12345678901234567890}");
     browser.click("Options");
     browser.fill("Labels", "team=search");
-    browser.fill("Attempts", "7");
+    browser.fill("Maximum attempts", "7");
     browser.click("Submit");
     browser.see("echo: first");
     JobSpec first = shownJob();
@@ -207,7 +207,7 @@ class JobPageIT extends PageFixture {
 
     browser.click("Submit");
 
-    browser.see("More must be an object");
+    browser.see("The field \"More\" must be an object");
   }
 
   @Test
@@ -288,7 +288,7 @@ class JobPageIT extends PageFixture {
 
     browser.open(page("studio") + "#/jobs/" + job);
 
-    browser.see("Only its outcome is known here.");
+    browser.see("This peer knows only the outcome.");
     assertThat(browser.text()).doesNotContain("episode-12.mp3");
   }
 

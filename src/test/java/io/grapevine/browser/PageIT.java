@@ -76,13 +76,13 @@ class PageIT extends PageFixture {
     browser.open(page("laptop") + "#/new?type=transcribe");
     browser.fill("Payload", "{\"file\": \"episode-12.mp3\"}");
     browser.click("Submit");
-    browser.see("works on it");
+    browser.see("is working on it");
     String first = browser.textOf(".attempt[data-tone=now] a");
 
     peer(first).getBean(Peer.class).host().close();
 
     browser.see(first + " was lost");
-    browser.see("works on it");
+    browser.see("is working on it");
     gate.countDown();
     browser.see("Succeeded after");
     browser.click("The six steps of the protocol");
@@ -169,7 +169,7 @@ class PageIT extends PageFixture {
     browser.see("Status Job Machine Waited Worked Submitted");
     photograph("machines", 1200, 750);
     browser.click("summarise episode-12.mp3");
-    browser.see("works on it");
+    browser.see("is working on it");
     browser.see("Only at garage-pc");
     gate.countDown();
     browser.see("Succeeded after");
@@ -182,14 +182,14 @@ class PageIT extends PageFixture {
     browser.click("1 scheduled");
     browser.see("Scheduled");
     browser.clickOn(".row.job");
-    browser.see("It starts at its time");
+    browser.see("Scheduled for");
 
     browser.click("Cancel");
     browser.see("Cancelled after");
     browser.click("Retry");
 
     browser.see("Retry of");
-    browser.see("It starts at its time");
+    browser.see("Scheduled for");
     browser.click("Cancel");
     browser.see("Cancelled after");
     browser.back();
@@ -350,12 +350,12 @@ class PageIT extends PageFixture {
   void cancelledJobIsShownAsCancelled() {
     gate = new CountDownLatch(1);
     browser.open(page("laptop") + "#/jobs/" + submit("transcribe"));
-    browser.see("works on it");
+    browser.see("is working on it");
 
     browser.click("Cancel");
 
     browser.see("Cancelled after");
-    assertThat(browser.text()).doesNotContain("works on it");
+    assertThat(browser.text()).doesNotContain("is working on it");
   }
 
   @Test
@@ -365,11 +365,11 @@ class PageIT extends PageFixture {
     JobId job = submit("summarise");
     browser.see("Running summarise");
     browser.clickOn("[data-key='" + job + "'] a");
-    browser.see("works on it");
+    browser.see("is working on it");
 
     browser.reload();
 
-    browser.see("works on it");
+    browser.see("is working on it");
     assertThat(browser.address()).endsWith("#/jobs/" + job);
     gate.countDown();
     browser.see("Succeeded after");
@@ -482,7 +482,7 @@ class PageIT extends PageFixture {
     browser.see("grapevine open");
     browser.fill("Key", "a-wrong-one");
     browser.click("Log in");
-    browser.see("The key is refused");
+    browser.see("The key was rejected");
 
     browser.fill("Key", KEY);
     browser.click("Log in");
@@ -506,10 +506,10 @@ class PageIT extends PageFixture {
     browser.see("grapevine open");
 
     browser.open(link);
-    browser.see("This link was used already");
+    browser.see("This link has already been used");
     browser.fill("Key", administratorKey());
     browser.click("Log in");
-    browser.see("does not belong in a browser");
+    browser.see("cannot be used to log in from a browser");
   }
 
   @Test
@@ -524,7 +524,7 @@ class PageIT extends PageFixture {
     browser.click("Invite a worker");
 
     browser.see("grapevine work tasks.py --join");
-    browser.see("when it asks: grapevine-");
+    browser.see("when prompted: grapevine-");
     browser.see("Copy");
   }
 
@@ -538,7 +538,7 @@ class PageIT extends PageFixture {
     browser.fill("Pool", "gpus");
     browser.click("Invite a worker");
 
-    browser.see("each machine that has it can join");
+    browser.see("any machine that has it can join");
     browser.see("gpus embed, render Remove the pool");
   }
 

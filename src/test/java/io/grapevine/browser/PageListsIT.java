@@ -93,7 +93,7 @@ class PageListsIT extends PageFixture {
     browser.open(page("attic-nas") + "#/jobs/" + batch);
 
     browser.see("2 of 4 succeeded, 2 failed");
-    browser.see("2 × the payload asks for a final failure");
+    browser.see("2 × the payload requested a permanent failure");
     browser.see("Item n word 1 12345678901234567890 <b>one</b> 3 ");
     browser.click("Retry");
 

@@ -122,7 +122,7 @@ class ModelSlotsIT {
 
     assertThat(job.path("status").asString()).isEqualTo("FAILED");
     assertThat(job.path("attempts").toString()).contains("attic", "cellar");
-    assertThat(job.at("/failure/detail").asString()).contains("does not have this call");
+    assertThat(job.at("/failure/detail").asString()).contains("does not support this endpoint");
     assertThat(servers)
         .flatMap(FakeServer::requests)
         .filteredOn(one -> one.startsWith("/v1/rerank"))

@@ -138,12 +138,12 @@ class ScraperIT {
   }
 
   @Test
-  void payloadWithAHiddenHeaderIsRefused() throws Exception {
+  void payloadWithAMaskedHeaderIsRefused() throws Exception {
     String job =
         "{'type':'web-scrape','payload':{'url':'%s','headers':{'Cookie':'***'}}}".formatted(root());
 
     assertThat(post("jobs", job).path("errors").toString())
-        .contains("/payload/headers/Cookie", "hidden");
+        .contains("/payload/headers/Cookie", "masked");
   }
 
   private String storedPayload(JobId job) {

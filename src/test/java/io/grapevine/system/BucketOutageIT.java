@@ -174,7 +174,7 @@ class BucketOutageIT {
           .untilAsserted(
               () ->
                   assertThat(peers.get(OWN, "jobs/" + job, KEY).path("waitsFor").asString(""))
-                      .contains("waits for the bucket"));
+                      .contains("written to the bucket"));
     }
     assertThat(failing.value()).isOne();
     assertThat(peers.get(OWN, "doctor", KEY).path("findings"))

@@ -105,7 +105,8 @@ class TwoPeersIT {
     for (String call : List.of(done + "/result", running)) {
       HttpResponse<String> answer = send(other, "/api/v1/jobs/" + call, "GET");
       assertThat(answer.statusCode()).as(answer.body()).isEqualTo(404);
-      assertThat(answer.body()).contains("/problems/job-not-found", "Ask its requester, requester");
+      assertThat(answer.body())
+          .contains("/problems/job-not-found", "Send the request to its requester, requester");
     }
   }
 

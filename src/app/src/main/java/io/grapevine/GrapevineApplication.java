@@ -4,11 +4,11 @@ import io.grapevine.cli.GrapevineCommand;
 import io.grapevine.cli.common.Terminal;
 import io.grapevine.service.GrapevineService;
 
-/** The program {@code grapevine}: the command line in front of the service. */
+/** The entry point of the {@code grapevine} executable: the command line and the service. */
 public final class GrapevineApplication {
   private GrapevineApplication() {}
 
-  /** Runs one command, or the service until the process is told to stop. */
+  /** Runs a single command, or starts the service, which runs until the process is stopped. */
   public static void main(String[] arguments) {
     int exitCode =
         new GrapevineCommand(Terminal.ofProcess(), GrapevineService::start).run(arguments);

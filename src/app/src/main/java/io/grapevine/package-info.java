@@ -1,4 +1,4 @@
-/** The entry point of the service; everything else is in the packages below. */
+/** The application's entry point. All other code is in subpackages. */
 @NullMarked
 package io.grapevine;
 

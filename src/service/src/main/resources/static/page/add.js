@@ -1,4 +1,4 @@
-// Machines that belong to the network: invite one, remove one.
+// The page for inviting and removing the network's machines.
 
 import { call, get } from './api.js';
 import { isDashboard } from './dashboard.js';
@@ -23,16 +23,16 @@ export async function show({ element, signal, may }) {
       h(
         'p',
         { class: 'quiet' },
-        'It does the tasks of that Python file. For the built-in work types, run ',
+        'This runs the tasks in that Python file. For the built-in work types, run ',
         h('code', null, 'grapevine serve --join'),
         ' instead.',
       ),
-      h('p', null, 'Paste this invitation when it asks:'),
+      h('p', null, 'Paste this invitation when prompted:'),
       copyable(line),
       h(
         'p',
         { class: 'quiet' },
-        singleUse ? 'Keep it secret. It works for one machine, for a day.' : 'Keep it secret: each machine that has it can join.',
+        singleUse ? 'Keep it secret. It admits one machine and expires in a day.' : 'Keep it secret: any machine that has it can join.',
       ),
       h(
         'p',
@@ -69,16 +69,16 @@ export async function show({ element, signal, may }) {
   const offer = () =>
     may('admin')
       ? [
-          h('p', null, 'An invitation is one line. The new machine needs it once, and must reach this one.'),
+          h('p', null, 'An invitation is one line of text, needed only once. The new machine must be able to reach this one.'),
           workerForm('Invite a worker', invited),
-          h('p', null, 'A full member may read and run every job, so invite only a machine that you trust as one.'),
+          h('p', null, 'A full member may read and run every job, so invite only machines that you trust.'),
           h(
             'p',
             { class: 'actions' },
             action('Invite a full member', async () => invited(await invite({ member: true })), { class: 'button quiet' }),
           ),
         ]
-      : h('p', { class: 'note warn' }, 'Your key does not let you invite machines. Ask for one with the right admin.');
+      : h('p', { class: 'note warn' }, 'Your key does not let you invite machines. Ask for a key with admin rights.');
   every(5000, signal, read);
   await read();
 }
@@ -87,7 +87,7 @@ function invite(rights) {
   return call('POST', 'network/invitations', { body: JSON.stringify(rights) });
 }
 
-/** Asks for the types of a worker, and passes its invitation on. */
+/** A form for inviting a worker. Calls "invited" with the new invitation. */
 function workerForm(text, invited) {
   const types = h('input', { id: 'invited-types', type: 'text' });
   const pool = h('input', { id: 'invited-pool', type: 'text' });
@@ -104,11 +104,11 @@ function workerForm(text, invited) {
     'div',
     { 'data-key': 'worker-form' },
     field('Work types', types, 'The worker gets only jobs of these types. Separate them with commas.'),
-    field('Pool', pool, 'Optional. With a name here, any number of workers can use the invitation, until you remove the pool.'),
+    field('Pool', pool, 'Optional. If set, any number of workers can use the invitation until you remove the pool.'),
     field(
       'May return children',
       children,
-      'This lets it split jobs, and so make your other machines run these types with payloads of its choice, and read their results.',
+      'Lets the worker split jobs. It can then run these types on your other machines with any payload, and read the results.',
     ),
     h(
       'p',
@@ -128,7 +128,7 @@ function workerForm(text, invited) {
   );
 }
 
-/** A remote worker of an application joins by a setting. */
+/** The invitation form in an application's dashboard, whose remote workers join through a setting. */
 function remoteWorker(element) {
   const invited = ({ line, singleUse, warning }) => {
     render(
@@ -147,8 +147,8 @@ function remoteWorker(element) {
       h(
         'p',
         { class: 'quiet' },
-        singleUse ? 'Keep it secret. It works for one worker, for a day.' : 'Keep it secret: each machine that has it can join.',
-        ' A worker needs a fixed port in grapevine.network.listen of this application.',
+        singleUse ? 'Keep it secret. It admits one worker and expires in a day.' : 'Keep it secret: any machine that has it can join.',
+        ' This application must listen on a fixed port, set in grapevine.network.listen.',
       ),
     );
   };
@@ -160,15 +160,15 @@ function elsewhere(administrators) {
   return h('p', { class: 'note' }, `Only an administrator can invite and remove machines. Open this page on ${names}.`);
 }
 
-/** A network without a list of members has no invitations. */
+/** Instructions for a network that has no member list, and therefore no invitations. */
 function firstSteps() {
   return [
     h(
       'p',
       null,
-      'This network has no list of members, and so no invitations: it runs on one machine for trying things out, is open to all, or has a shared key.',
+      'This network has no list of members, so it does not use invitations. It is a local demo, an open network, or uses a shared key.',
     ),
-    h('p', null, 'To begin a private network, stop this peer, and start one with the default settings:'),
+    h('p', null, 'To create a private network, stop this peer, and start one with the default settings:'),
     copyable('grapevine serve'),
     h(
       'p',

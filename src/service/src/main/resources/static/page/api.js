@@ -1,12 +1,13 @@
-// Calls of the REST interface that all clients use. Addresses are relative, so that the web UI works below any path.
+// A client for the public REST API. URLs are relative, so that the web UI works under any context path.
 
 const ROOT = 'api/v1/';
 
-// Only this origin reads the storage. A cookie would go to every port of the host, and so to other users' servers.
-// With SQLite the token ends with the peer, so it is of no use to a program that takes the port afterwards. No key is ever stored.
+// The token is kept in localStorage, which only this origin can read. A cookie would be sent to every port of the host, including other
+// users' servers. With SQLite the token expires when the peer stops, so it is useless to a program that binds the port later. API keys are
+// never stored.
 const TOKEN = 'grapevine-token:' + new URL(ROOT, document.baseURI).pathname;
 
-/** Exchanges the code of a link, or a key, for the token of all further calls. */
+/** Exchanges a login link's code, or an API key, for the token that authenticates later requests. */
 export async function logIn(secret) {
   const { token } = await call('POST', 'session/tokens', { headers: { Authorization: 'Bearer ' + encodeURI(secret) } });
   localStorage.setItem(TOKEN, token);
@@ -22,13 +23,13 @@ function authorization() {
   return token && { Authorization: 'Bearer ' + token };
 }
 
-/** The address of a resource for a link or a player. It is null after a login, because they cannot send its token. */
+/** Returns a resource's URL for use in a link or media player. Returns null when logged in, because those cannot send the token. */
 export const plainLink = path => (authorization() ? null : address(path));
 
-/** An answer that is a problem (RFC 9457), or no answer at all, which has the status 0. */
+/** An error response (RFC 9457). Status 0 means that no response was received. */
 class Problem extends Error {
   constructor(status, body) {
-    super(body.detail || body.title || `The peer answers with status ${status}.`);
+    super(body.detail || body.title || `The peer responded with status ${status}.`);
     this.status = status;
     this.type = body.type ?? '';
     this.errors = body.errors ?? [];
@@ -38,12 +39,12 @@ class Problem extends Error {
 /** How far the clock of the peer is ahead of this one, in milliseconds. */
 let clockLead = 0;
 
-/** The time at the peer, so that its times and the web UI's agree. */
+/** The current time on the peer's clock, so that relative times are correct despite clock skew. */
 export function now() {
   return Date.now() + clockLead;
 }
 
-/** The address of a resource; absent and empty parameters are left out. */
+/** Builds a resource's URL, omitting absent and empty parameters. */
 export function address(path, parameters = {}) {
   const query = new URLSearchParams(
     Object.entries(parameters).filter(([, value]) => value !== undefined && value !== null && value !== ''),
@@ -51,7 +52,7 @@ export function address(path, parameters = {}) {
   return ROOT + path + (query.size ? '?' + query : '');
 }
 
-/** Like fetch, which cannot report how many bytes of a body it has sent. */
+/** A replacement for fetch that reports upload progress, which fetch does not support. */
 const fetchReporting =
   onProgress =>
   (url, { method, headers, body }) =>
@@ -66,7 +67,7 @@ const fetchReporting =
       request.send(body);
     });
 
-/** The response to a call that succeeds, with its body unread. */
+/** Sends a request and returns the response with its body unread. Throws a Problem if the request fails. */
 export async function send(method, path, { parameters, body, headers, signal, onProgress } = {}) {
   let response;
   try {
@@ -100,18 +101,18 @@ export async function call(method, path, options) {
   return body;
 }
 
-/** The OpenAPI contract of this peer, which lies outside the root of the other calls. */
+/** Fetches this peer's OpenAPI document, which is outside the API root. */
 export const getContract = () => get('../../v3/api-docs');
 
 export async function getText(path, signal) {
   return (await getBlob(path, {}, signal)).text();
 }
 
-/** The first bytes of a payload or a result as text, with its media type, its whole size, its digest, and the name of a file. */
+/** Fetches the first bytes of a payload or result as text, along with its media type, total size, digest and file name. */
 export async function getBeginning(path, signal, most) {
-  // Any string of a result may look like a link, so files are taken only from the peer's own list.
+  // Request the peer's list of files, because any string in a result could look like a file link.
   const read = range => send('GET', path, { signal, headers: { Accept: 'application/vnd.grapevine.files+json, */*', ...range } });
-  // Empty content has no range to send.
+  // A range request for empty content fails with 416, so retry without the range.
   const response = await read({ Range: `bytes=0-${most - 1}` }).catch(failure =>
     failure.status === 416 ? read() : Promise.reject(failure),
   );
@@ -135,8 +136,8 @@ export function decoderFor(mediaType) {
 export const get = (path, parameters, signal) => call('GET', path, { parameters, signal });
 
 /**
- * Reads an event stream until it ends, breaks or is aborted, and passes on the name and the data of each event.
- * EventSource cannot send a key. The peer ends lines with LF and writes the data in one line.
+ * Reads server-sent events until the stream ends, fails or is aborted, and calls "receive" with each event's name and data. EventSource is
+ * not used because it cannot send an Authorization header. The peer uses LF line endings and single-line data.
  */
 export async function follow(path, signal, receive) {
   try {
@@ -154,16 +155,16 @@ export async function follow(path, signal, receive) {
       }
     }
   } catch {
-    // The caller finds out why with its next call.
+    // Ignored. The caller's next request reveals the cause.
   }
 }
 
-/** All bytes of a resource. Links and pictures cannot send a key. */
+/** Fetches a resource as a blob, because links and images cannot send an Authorization header. */
 export async function getBlob(path, parameters, signal) {
   return (await send('GET', path, { parameters, signal, headers: { Accept: '*/*' } })).blob();
 }
 
-/** Text that is the same for no other request. */
+/** Returns a random 128-bit value in hex. */
 export function uniqueKey() {
   return [...crypto.getRandomValues(new Uint8Array(16))].map(byte => byte.toString(16).padStart(2, '0')).join('');
 }

@@ -1,4 +1,4 @@
-// Shows the view that the address names, and the way between them.
+// The entry point: routes the URL to a view and renders the navigation.
 
 import { get, logIn, logOut } from './api.js';
 import { h, render } from './dom.js';
@@ -18,7 +18,7 @@ import { current, link } from './router.js';
 import * as schedules from './schedules.js';
 import * as submit from './submit.js';
 
-/** By the first part of the address; those of one thing have its id as the second. */
+/** Views by the first path segment. Detail views, in the second map, take an id as the second segment. */
 const VIEWS = new Map(Object.entries({ jobs, queues, schedules, new: submit, outcomes, rewards, add }));
 const VIEWS_OF_ONE = new Map(Object.entries({ jobs: job, machines: machine }));
 const PAGES = [
@@ -87,7 +87,7 @@ function drawNavigation(name) {
   );
 }
 
-/** Logs in with the code of a link or with a key, and shows the view that the address names. */
+/** Logs in with a login link's code or an API key, then shows the view for the current URL. */
 async function enter(secret) {
   try {
     await logIn(secret);
@@ -107,7 +107,7 @@ function askForKey(failure) {
 
 function begin() {
   isAsking = false;
-  // Where no key is needed, everyone is logged in.
+  // If the API is open, there is no session to log out of.
   document.getElementById('logout').hidden = session.name === 'everyone';
   network.start();
   updates.start();
@@ -116,14 +116,14 @@ function begin() {
 
 async function start() {
   history.scrollRestoration = 'manual';
-  // Several calls may find out that the login has ended; the key may be half typed by then.
+  // Several requests may fail with 401. Show the login form only once, so that a partly typed key is not lost.
   addEventListener('unauthorized', () => isAsking || askForKey());
-  let pause = 0;
+  let timer = 0;
   addEventListener(
     'scroll',
     () => {
-      clearTimeout(pause);
-      pause = setTimeout(() => history.replaceState({ scroll: Math.round(scrollY) }, ''), 150);
+      clearTimeout(timer);
+      timer = setTimeout(() => history.replaceState({ scroll: Math.round(scrollY) }, ''), 150);
     },
     { passive: true },
   );

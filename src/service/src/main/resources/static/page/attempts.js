@@ -7,9 +7,9 @@ import { attemptTitle, attemptTone } from './timeline.js';
 import { every } from './updates.js';
 
 /** Logs are polled, because each stream would hold one of the six connections that a browser opens to a peer. */
-const LOG_PAUSE = 1000;
+const LOG_INTERVAL = 1000;
 
-/** Returns the function that draws the attempts of a job into an element. Only the logs of unfolded attempts are read. */
+/** Returns a function that renders a job's attempts into the element. Logs are fetched only for expanded attempts. */
 export function showAttempts(element, path, signal) {
   const logs = new Map();
   /** The numbers of the attempts whose logs are complete, or are being read. */
@@ -18,7 +18,7 @@ export function showAttempts(element, path, signal) {
 
   function draw(next = job) {
     job = next;
-    // The key changes when a later attempt begins, which folds this one.
+    // The key changes when a newer attempt starts, which collapses this one.
     render(
       element,
       startedAttempts(job)
@@ -59,11 +59,11 @@ export function showAttempts(element, path, signal) {
       .forEach(readLog);
   }
 
-  every(LOG_PAUSE, signal, readLogs);
+  every(LOG_INTERVAL, signal, readLogs);
   return draw;
 }
 
-/** Leaves out a detail that the job's error or the stack trace already has. */
+/** Renders one attempt. Omits its detail if the job's error or the stack trace already contains it. */
 function describe(attempt, job, log) {
   const { number, startedAt, endedAt, end, stackTrace, progress, codeVersion } = attempt;
   const detail = end === 'SUCCEEDED' ? '' : attempt.detail.trim();
@@ -84,7 +84,7 @@ function describe(attempt, job, log) {
   ];
 }
 
-/** Python names the failing line last, and Java names it first. */
+/** Shows a Python traceback scrolled to the end, where the failing line is. Java stack traces have it at the top. */
 export const traceView = trace => code('Error', trace, trace.startsWith('Traceback'));
 
 function code(name, text, showsEnd) {

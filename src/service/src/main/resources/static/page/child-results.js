@@ -7,17 +7,17 @@ import { count, exactly, plural } from './format.js';
 import { errorText, problem } from './parts.js';
 import { recordRows, table } from './table.js';
 
-const PAUSE = 1000;
+const INTERVAL = 1000;
 const MAX_RESULTS = 200;
 const MAX_REASONS = 20;
 const MAX_EXAMPLES = 20;
 
-/** Appends both to an element, and keeps them up to date. The function "counts" returns the latest counts of the children. */
+/** Appends the failures and results to the element, and keeps them up to date. "counts" returns the latest child counts. */
 export function showChildResults(element, id, counts, signal) {
   const path = `batches/${encodeURIComponent(id)}/results`;
   const parts = { failures: h('section'), results: h('section') };
 
-  /** Reads a part again whenever its version has changed. Large batches take long to read, so they get longer pauses. */
+  /** Reloads a section whenever its version changes. The polling interval grows with the load time, which is long for large batches. */
   async function follow(part, version, read) {
     let drawn = 0;
     while (!signal.aborted) {
@@ -33,7 +33,7 @@ export function showChildResults(element, id, counts, signal) {
           }
         }
       }
-      await new Promise(resolve => setTimeout(resolve, PAUSE + Math.min(3 * (performance.now() - began), 10 * PAUSE)));
+      await new Promise(resolve => setTimeout(resolve, INTERVAL + Math.min(3 * (performance.now() - began), 10 * INTERVAL)));
     }
   }
 
@@ -50,7 +50,7 @@ export function showChildResults(element, id, counts, signal) {
   );
 }
 
-/** The lines of the items that failed, or of the others. Stops reading when it has enough: a batch may have gigabytes. */
+/** Reads the results of either the failed or the successful items. Stops after "most" items, because a batch can be gigabytes. */
 async function readItems(path, { failed, most = Infinity, signal }) {
   const response = await send('GET', path, { parameters: { failed }, headers: { Accept: '*/*' }, signal });
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
@@ -74,7 +74,7 @@ async function readItems(path, { failed, most = Infinity, signal }) {
   return items.slice(0, most);
 }
 
-/** Failures have the same reason if they differ only in addresses and numbers. A status of HTTP does make a difference. */
+/** The grouping key of a failure. URLs and numbers are ignored, except for HTTP status codes. */
 const reasonOf = ({ failure }) =>
   failure.code +
   String(failure.detail)
@@ -103,7 +103,7 @@ function failures(path, lines) {
         ),
       ),
       reasons.length > MAX_REASONS &&
-        h('p', { class: 'quiet' }, `The download has ${plural(reasons.length - MAX_REASONS, 'more reason')}.`),
+        h('p', { class: 'quiet' }, `The download includes ${plural(reasons.length - MAX_REASONS, 'more reason')}.`),
     ]
   );
 }
@@ -113,7 +113,7 @@ function results(path, lines) {
   return (
     lines.length > 0 && [
       section('Results', () => getBlob(path), 'results.ndjson'),
-      lines.length === MAX_RESULTS && h('p', { class: 'quiet' }, `These are the first ${MAX_RESULTS}. The download has all.`),
+      lines.length === MAX_RESULTS && h('p', { class: 'quiet' }, `Showing the first ${MAX_RESULTS}. The download includes all results.`),
       h(
         'div',
         { class: 'result items', tabindex: 0, role: 'group', 'aria-label': 'Results' },
@@ -134,7 +134,7 @@ function columns({ result, mediaType, base64, job }) {
     const text = () => decoderFor(mediaType).decode(Uint8Array.from(atob(base64.slice(0, 4000)), letter => letter.charCodeAt(0)));
     return { result: mediaType.startsWith('text/') ? text() : mediaType };
   }
-  const answer = result?.choices?.[0]?.message?.content; // This is where OpenAI's API has it.
+  const answer = result?.choices?.[0]?.message?.content; // The reply in an OpenAI chat completion.
   return typeof answer === 'string' ? { answer } : recordRows([result]) ? result : { result };
 }
 

@@ -1,4 +1,4 @@
-// The children of a job: their counts, those that have failed, and a timeline by machine.
+// A job's children: counts by status, the failed children, and a timeline by machine.
 
 import { get } from './api.js';
 import { showChildResults } from './child-results.js';
@@ -24,7 +24,7 @@ export function showChildren(element, job, signal) {
     timeline,
   );
   showChildTimeline(timeline, parent, () => isOpen(job), signal);
-  // No worker has split a batch: the client has listed the children, and wants the result of each.
+  // A parent without attempts is a batch. Its client submitted the items directly, so show the result of each.
   if (!job.attempts.length) {
     showChildResults(element, parent, () => job.children, signal);
   }
@@ -32,10 +32,10 @@ export function showChildren(element, job, signal) {
   return async latest => {
     job = latest;
     const { total, succeeded, failed, running, lastStep, codeVersions } = job.children;
-    // A worker may hold a child until a slot is free, so not all of these run.
+    // "running" includes children that a worker is holding until a slot is free.
     const numbers = { failed, 'at workers': running, [isOpen(job) ? 'waiting' : 'not started']: total - succeeded - failed - running };
     const hasStepFailed = Boolean(lastStep) && job.status === 'FAILED';
-    // Joining the results is one more step, so only a parent that has succeeded has a bar that is all green.
+    // Count combining the results as an extra step, so that the bar is fully green only once the parent has succeeded.
     const steps = total + Number(isOpen(job) || (succeeded === total && job.status !== 'SUCCEEDED') || hasStepFailed);
     render(
       counts,
@@ -44,11 +44,7 @@ export function showChildren(element, job, signal) {
       h(
         'p',
         null,
-        total
-          ? `${count(succeeded)} of ${count(total)} succeeded`
-          : isOpen(job) && !lastStep
-            ? 'The children are being made'
-            : 'It has no children',
+        total ? `${count(succeeded)} of ${count(total)} succeeded` : isOpen(job) && !lastStep ? 'Creating children' : 'It has no children',
         Object.entries(numbers).map(([name, number]) => number > 0 && `, ${count(number)} ${name}`),
         lastStep && [
           ' · ',
@@ -80,7 +76,7 @@ function mixedVersions([type, numbers]) {
   const versions = Object.entries(numbers).map(([version, number]) => `${version} (${plural(number, 'job')})`);
   return (
     versions.length > 1 &&
-    h('p', { class: 'note warn' }, `The children of the type ${type} ran with different code: ${versions.join(', ')}.`)
+    h('p', { class: 'note warn' }, `The children of type ${type} ran with different code versions: ${versions.join(', ')}.`)
   );
 }
 
@@ -88,7 +84,7 @@ function progress({ items, succeeded, failed, running }) {
   const part = (tone, size) => h('i', { 'data-tone': tone, style: { width: `${(100 * size) / items}%` } });
   return h(
     'span',
-    { class: 'tally', role: 'progressbar', 'aria-label': 'Items that ended', 'aria-valuenow': succeeded + failed, 'aria-valuemax': items },
+    { class: 'tally', role: 'progressbar', 'aria-label': 'Finished items', 'aria-valuenow': succeeded + failed, 'aria-valuemax': items },
     part('good', succeeded),
     part('bad', failed),
     part('now', running),

@@ -1,4 +1,4 @@
-// Payloads and results, shown by their media type. HTML and SVG are shown as text, since they could run in a browser.
+// Renders payloads and results by media type. HTML and SVG are shown as text, because they can contain scripts.
 
 import { getBeginning } from './api.js';
 import { h } from './dom.js';
@@ -8,7 +8,7 @@ import { markdown } from './markdown.js';
 import { csvRows, recordRows, table } from './table.js';
 import { placeOf } from './uploads.js';
 
-/** Most bytes that are fetched, and most characters that are drawn. */
+/** Maximum number of bytes fetched, and maximum number of characters rendered. */
 const MAX_READ = 2000000;
 const MAX_SHOWN = 50000;
 
@@ -37,12 +37,12 @@ const isText = mediaType => /^text\/|(jsonl?|[/+]xml)$/.test(essence(mediaType))
 
 export const isJson = mediaType => /[/+]json$/.test(essence(mediaType));
 
-/** Whether the peer has answered with the JSON of a value and the list of its files. */
+/** Whether the response contains a value's JSON together with its list of files. */
 const hasFiles = mediaType => essence(mediaType) === 'application/vnd.grapevine.files+json';
 
 /**
- * Reads the "payload" or the "result" of a job. The member "json" is its text, if that is complete JSON without files.
- * A lone file has a "name". Any other value with files has "files", and its "text" has null in their places.
+ * Reads a job's "payload" or "result". In the returned object, "json" is set if the content is complete JSON without files, and "name" is
+ * set if it is a single file. Any other value with files has "files", and its "text" has null in place of each file.
  */
 export async function readStored(id, part, signal, most = MAX_READ) {
   const job = 'jobs/' + encodeURIComponent(id);
@@ -60,7 +60,7 @@ export async function readStored(id, part, signal, most = MAX_READ) {
   return { ...stored, json: value === undefined ? undefined : stored.text };
 }
 
-/** Shows what "readStored" gives, with a download of all its bytes or of each file. */
+/** Renders the result of readStored, with a download link for the content or for each file. */
 export async function preview(stored, signal) {
   const { id, part, mediaType, size, text, name, files } = stored;
   if (files) {
@@ -79,7 +79,7 @@ export async function preview(stored, signal) {
   ];
 }
 
-/** A value with "@name" in the place of each file, as the command line writes it. */
+/** Replaces each file in a value with "@name", the notation that the command line uses. */
 function withFileNames(value, names, place = '') {
   if (value && typeof value === 'object' && !JSON.isRawJSON?.(value)) {
     Object.keys(value).forEach(key => (value[key] = withFileNames(value[key], names, place + placeOf(key))));
@@ -87,7 +87,7 @@ function withFileNames(value, names, place = '') {
   return names.has(place) ? '@' + names.get(place) : value;
 }
 
-/** A text in its best view, with buttons for the others. */
+/** Renders text in the most suitable view, with buttons to switch to the other views. */
 function content(text, mediaType, isSourceFirst) {
   const views = viewsOf(text, mediaType);
   const names = Object.keys(views);
@@ -101,7 +101,7 @@ function content(text, mediaType, isSourceFirst) {
   return h('div', null, names.length > 1 && h('div', { class: 'actions views' }, buttons), box);
 }
 
-/** The views that fit a text by their names, the best first. Each makes an element. */
+/** Returns the views that can display the text, as a map from name to render function. The preferred view is first. */
 function viewsOf(text, mediaType) {
   const type = essence(mediaType);
   const value = isJson(type) ? parsed(text) : undefined;
@@ -114,7 +114,7 @@ function viewsOf(text, mediaType) {
   };
 }
 
-/** The objects in an event stream or in lines of JSON. */
+/** Extracts the JSON objects from an event stream or from NDJSON. */
 const piecesOf = text => (text.match(/(?<=^(?:data: ?)?)\{.*/gm) ?? []).map(parsed).filter(Boolean);
 
 function beginning(text, draw) {
@@ -126,7 +126,7 @@ function beginning(text, draw) {
   );
 }
 
-/** Undefined if the text is not JSON. Numbers become the text that they were written as, so that long ones stay exact. */
+/** Parses JSON, or returns undefined if it is invalid. Numbers keep their source text, so that large ones lose no precision. */
 function parsed(text) {
   try {
     return JSON.parse(text, (_, value, context) => (typeof value === 'number' && context ? JSON.rawJSON(context.source) : value));

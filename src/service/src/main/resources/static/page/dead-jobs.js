@@ -1,4 +1,4 @@
-// The dead jobs of a list, grouped by their type and error, and the calls that retry or delete many of them.
+// Groups dead jobs by type and error, and retries or deletes jobs in bulk.
 
 import { call } from './api.js';
 import { h } from './dom.js';
@@ -9,10 +9,10 @@ import { link } from './router.js';
 const MAX_GROUPS = 10;
 
 /**
- * The largest groups among the jobs that have no retry yet.
+ * Renders the largest groups of dead jobs that have not been retried.
  *
- * @param isPartial whether there are older jobs, which may belong to the groups too
- * @param change gets "retry" or "delete", and the filter of a group; false if the groups have no buttons
+ * @param isPartial whether there are older jobs that are not loaded yet, and may also belong to the groups
+ * @param change called with "retry" or "delete" and the group's filter; false to hide the buttons
  */
 export function deadGroups(jobs, filters, isPartial, change) {
   const groups = [
@@ -58,7 +58,7 @@ export function deadGroups(jobs, filters, isPartial, change) {
   );
 }
 
-/** Retries, cancels or deletes the jobs of a filter, page by page, and resolves to a report. */
+/** Retries, cancels or deletes all jobs that match a filter, page by page, and resolves to a summary message. */
 export async function changeAll(verb, filter) {
   const skipped = [];
   let changed = 0;

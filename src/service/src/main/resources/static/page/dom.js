@@ -1,7 +1,7 @@
-// Elements. All text goes in as text and all links are checked, because most of what the web UI shows comes from
-// strangers. The content security policy forbids the browser to parse HTML from a string.
+// DOM helpers. Most displayed content is untrusted, so text is always inserted as text nodes and link targets are validated. The content
+// security policy also forbids parsing HTML from strings.
 
-/** Makes an element. Properties that begin with "on" are handlers; absent, false and null ones are left out. */
+/** Creates an element. Properties that start with "on" are event handlers. Undefined, false and null properties are skipped. */
 export function h(name, properties, ...children) {
   const element = document.createElement(name);
   for (const [key, value] of Object.entries(properties ?? {})) {
@@ -24,7 +24,7 @@ export function h(name, properties, ...children) {
   return element;
 }
 
-/** Whether an address is one of this page, or on the web. */
+/** Whether a URL is relative, or uses http or https. */
 function isSafe(address) {
   try {
     return ['http:', 'https:'].includes(new URL(address, document.baseURI).protocol);
@@ -34,8 +34,7 @@ function isSafe(address) {
 }
 
 /**
- * Replaces the children of an element and keeps those that are still the same, with the focus, the selection and what
- * was unfolded.
+ * Updates an element's children in place. Matching nodes are reused, which preserves focus, text selection and expanded <details>.
  */
 export function render(parent, ...children) {
   const wanted = h('div', null, children);
@@ -95,7 +94,7 @@ function merge(present, wanted) {
   mergeChildren(present, wanted);
 }
 
-/** Has screen readers say a sentence when they come to it. */
+/** Announces a message to screen readers through a live region. */
 export function announce(text) {
   document.getElementById('announcements').textContent = text;
 }

@@ -1,5 +1,5 @@
-// The stored files of a job, each with a download and, for pictures, sound and video, a preview.
-// Workers name the media types, so a preview gets only a type that no browser runs: never SVG, other XML or HTML.
+// A job's stored files, each with a download link and, for images, audio and video, a preview. Media types come from untrusted workers, so
+// only types that cannot contain scripts are previewed: never SVG, other XML or HTML.
 
 import { getBlob, plainLink, send } from './api.js';
 import { h } from './dom.js';
@@ -10,16 +10,16 @@ const PICTURE = /^image\/(png|jpeg|gif|webp|avif)$/;
 const PLAYABLE = /^(audio|video)\/[\w.-]+$/;
 const PAGE = 20;
 
-/** So many files of up to this size have a preview at once. The others have a button for it. */
+/** The first MAX_PREVIEWS files are previewed automatically if they are at most SMALL bytes. Other files get a Preview button. */
 const MAX_PREVIEWS = 3;
 const SMALL = 10000000;
 
-/** A larger file is not read into memory if that can be avoided. */
+/** Files above this size in bytes are not loaded into memory, if possible. */
 const LARGE = 200000000;
 
 export const essence = mediaType => (mediaType ?? '').split(';')[0].trim().toLowerCase();
 
-/** The files from an index on. A long list has a button for the next ones. */
+/** Renders one page of files starting at index "from", with a button that loads the next page. */
 export async function fileList(files, signal, from = 0) {
   const left = files.length - from - PAGE;
   const more =
@@ -35,7 +35,7 @@ export async function fileList(files, signal, from = 0) {
   );
 }
 
-/** One file. Content without a name has only a name to "saveAs". */
+/** Renders one file. Unnamed content has no "name", and is downloaded under the name "saveAs". */
 export async function fileView(file, signal, isEager = true) {
   const { name, saveAs = name, path, size, gone } = file;
   const type = essence(file.mediaType);
@@ -70,7 +70,7 @@ export async function fileView(file, signal, isEager = true) {
   return view;
 }
 
-/** With a data URL: a blob URL has the origin of this page, so a document that is opened from it could read the token. */
+/** Renders an image from a data URL. A blob URL would share this page's origin, so a document opened from it could read the token. */
 async function picture(path, type, alt, signal) {
   const blob = new Blob([await getBlob(path, {}, signal)], { type });
   const reader = new FileReader();
@@ -81,7 +81,7 @@ async function picture(path, type, alt, signal) {
   return Object.assign(h('img', { class: 'result', alt, onerror: noPreview }), { src: reader.result });
 }
 
-/** Sound and video are too large for a data URL. Their blob gets the checked type, so it cannot be opened as a document with scripts. */
+/** Renders audio or video, which is too large for a data URL. The blob has the validated type, so it cannot be opened as HTML. */
 async function player(path, type, name, signal) {
   const src = plainLink(path) ?? URL.createObjectURL(new Blob([await getBlob(path, {}, signal)], { type }));
   signal.addEventListener('abort', () => URL.revokeObjectURL(src));
@@ -90,7 +90,10 @@ async function player(path, type, name, signal) {
 
 const noPreview = event => event.target.replaceWith(h('p', { class: 'hint' }, 'This browser cannot show the file.'));
 
-/** A link cannot send the token of a login. So with one, a large file is streamed to the disk in browsers that can do that. */
+/**
+ * Renders a download control. A plain link cannot send the login token, so when logged in, a large file is fetched and streamed to disk if
+ * the browser supports that.
+ */
 function download(name, path, size) {
   if (plainLink(path)) {
     return h('a', { class: 'link', href: plainLink(path), download: name }, 'Download');
@@ -113,7 +116,7 @@ function download(name, path, size) {
   );
 }
 
-/** A button that saves the blob which a function gives. */
+/** A button that downloads the blob returned by "read". */
 export function downloadButton(name, read) {
   return action(
     'Download',

@@ -1,4 +1,4 @@
-// Figures and times as people read them.
+// Formats numbers, times and names for display.
 
 import { now } from './api.js';
 
@@ -8,7 +8,7 @@ export function milliseconds(duration) {
   return parts ? ((parts[1] ?? 0) * 3600 + (parts[2] ?? 0) * 60 + Number(parts[3] ?? 0)) * 1000 : 0;
 }
 
-/** A span of time: 340 ms, 1.2 s, 2 min 5 s, 3 h 10 min, 4 d. */
+/** Formats a duration in milliseconds: 340 ms, 1.2 s, 2 min 5 s, 3 h 10 min, 4 d. */
 export function span(time) {
   const seconds = Math.max(0, time) / 1000;
   if (seconds < 1) {
@@ -39,13 +39,13 @@ export function elapsed(time) {
   return `${Math.round(seconds / size)} ${unit}`;
 }
 
-/** The distance of a time from now: 3 min ago, now, in 12 s. */
+/** Formats a time relative to now: 3 min ago, now, in 12 s. */
 export function relativeTime(time) {
   const past = now() - Date.parse(time);
   return past >= 2000 ? `${elapsed(time)} ago` : past <= -2000 ? `in ${elapsed(time)}` : 'now';
 }
 
-/** A time of day, with the date if it is not of today. */
+/** Formats a time of day, including the date unless it is today. */
 export function clock(time) {
   const date = new Date(time);
   const isToday = date.toDateString() === new Date(now()).toDateString();
@@ -77,31 +77,30 @@ export const count = number => Number(number).toLocaleString('en').replaceAll(',
 /** 1 job, 2 jobs. */
 export const plural = (number, noun) => `${count(number)} ${noun}${number === 1 ? '' : 's'}`;
 
-/** A 32-bit hash in the manner of FNV-1a. */
+/** A 32-bit hash based on FNV-1a. */
 export const hash = text => [...text].reduce((value, letter) => Math.imul(value ^ letter.codePointAt(0), 16777619), 2166136261) >>> 0;
 
 /** CONNECTION_LOST as "connection lost". */
 export const words = constant => constant.toLowerCase().replaceAll('_', ' ');
 
-/** The names of all machines by their peer ids, for answers that have only the id. network.js fills it. */
+/** Machine names by peer id, for responses that contain only the id. Populated by network.js. */
 export const knownNames = new Map();
 
-/** The names that several machines have, as peers on one host do by default. network.js fills it. */
+/** Names used by more than one machine, which is the default for peers on the same host. Populated by network.js. */
 export const sharedNames = new Set();
 
-/** The name of a peer for people, with the end of its id if another has that name. A machine that is still joining has none yet. */
+/** Returns a peer's display name, followed by the end of its id if the name is ambiguous. A machine that is still joining has no name. */
 export function peerName(name, id) {
   const shown = name || knownNames.get(id) || (id ? 'unnamed machine' : '');
   return id && sharedNames.has(shown) ? `${shown} (${id.slice(-4)})` : shown;
 }
 
-/** Makes JSON.parse keep the digits of long numbers, in browsers that tell them. */
+/** A JSON.parse reviver that preserves the digits of large numbers, in browsers that expose the source text. */
 export const exactly = (_, value, context) =>
   typeof value === 'number' && context?.source.length > 15 ? JSON.rawJSON(context.source) : value;
 
 /**
- * JSON with line breaks. The tokens stay as they are: parsing would change numbers that are longer than the browser's.
- * The text may be cut off, or no JSON at all.
+ * Pretty-prints JSON token by token, because parsing would round large numbers. The text may be truncated or not JSON at all.
  */
 export function indentedJson(text) {
   const tokens = text.match(/"(?:[^"\\]|\\.)*"?|[[\]{},:]|[^\s[\]{},:"]+/g) ?? [];

@@ -1,4 +1,4 @@
-// The machines, what they do now, and what needs attention.
+// The home page: the machines, their current jobs, and problems that need attention.
 
 import { showActivity } from './activity.js';
 import { call, get, now } from './api.js';
@@ -25,12 +25,12 @@ const SHOWN_PER_MACHINE = 3;
 const MAX_TYPES = 8;
 const MAX_OFF = 24;
 const PAUSE_HOURS = 2;
-const CHILDREN_PAUSE = 2000;
-const EXAMINATION_PAUSE = 120000;
-/** While something needs attention, so that it disappears soon after it was corrected. */
-const REEXAMINATION_PAUSE = 15000;
+const CHILDREN_INTERVAL = 2000;
+const EXAMINATION_INTERVAL = 120000;
+/** Shorter interval while there is a problem, so that its warning disappears soon after it is fixed. */
+const REEXAMINATION_INTERVAL = 15000;
 
-/** What the doctor found last, for all visits of this view. */
+/** The latest result of the doctor endpoint, cached across visits to this view. */
 let examined = { at: 0, findings: [] };
 
 export async function show({ element, parameters, signal, may }) {
@@ -63,7 +63,7 @@ export async function show({ element, parameters, signal, may }) {
         Object.assign(seen, { running: running.items, latest: all.items, isRead: true });
         draw();
       } catch {
-        // The stream says when the peer is back.
+        // Ignored. The event stream triggers a reload when the peer is back.
       }
     },
     500,
@@ -85,11 +85,11 @@ export async function show({ element, parameters, signal, may }) {
     3000,
     signal,
   );
-  // An examination takes seconds and dials other machines.
+  // Limit how often the checks run, because they take seconds and dial other machines.
   const examine = async () => {
     const isInOrder = examined.findings.every(one => !TONES[one.severity]);
-    const pause = isInOrder ? EXAMINATION_PAUSE : REEXAMINATION_PAUSE;
-    if (now() - examined.at >= pause) {
+    const interval = isInOrder ? EXAMINATION_INTERVAL : REEXAMINATION_INTERVAL;
+    if (now() - examined.at >= interval) {
       examined = { at: now(), findings: examined.findings };
       examined.findings = await get('doctor').then(
         answer => answer.findings,
@@ -111,9 +111,9 @@ export async function show({ element, parameters, signal, may }) {
   updates.addEventListener('reload', readTotals, { signal });
   updates.addEventListener('job', readTotals, { signal });
   network.addEventListener('change', () => (seen.isRead ? draw() : readJobs()), { signal });
-  every(REEXAMINATION_PAUSE, signal, examine);
-  // The stream of all jobs does not report the counts of children.
-  every(CHILDREN_PAUSE, signal, () => seen.latest.some(job => job.children && !job.finishedAt) && readJobs());
+  every(REEXAMINATION_INTERVAL, signal, examine);
+  // Poll for child counts, which the job event stream does not report.
+  every(CHILDREN_INTERVAL, signal, () => seen.latest.some(job => job.children && !job.finishedAt) && readJobs());
   showRecentWork(parts.timeline, parameters.period, signal);
   showActivity(parts.activity, signal);
   readJobs();
@@ -124,7 +124,7 @@ export async function show({ element, parameters, signal, may }) {
 
 const TONES = { ERROR: 'bad', WARNING: 'warn' };
 
-/** Only what needs attention. grapevine doctor also has hints about what is in order. */
+/** Renders only warnings and errors. "grapevine doctor" also shows notes and passed checks. */
 function findings(all, cancelWaiting) {
   const shown = all.filter(one => one.advice && TONES[one.severity]);
   return (
@@ -195,13 +195,13 @@ function machines(seen, may) {
       h(
         'div',
         { class: 'empty' },
-        h('p', null, 'This is the only machine. Add others, and each job goes to a free one.'),
+        h('p', null, 'This is the only machine. Add more to distribute jobs between them.'),
         may('admin') && h('a', { class: 'button', href: link('add') }, 'Add a machine'),
       ),
   ];
 }
 
-/** Warns of the work types whose workers run different code. Types with the same workers share one warning. */
+/** Warns about work types whose workers run different code versions. Types with the same workers share one warning. */
 function mixedVersions(all) {
   const versionsOf = type =>
     [
@@ -231,7 +231,7 @@ function card(one, { running }, may) {
         .filter(Boolean)
         .join(' · '),
     ),
-    one.load ? load(one, jobs.length) : h('p', { class: 'quiet' }, 'Accepts jobs, does no work itself'),
+    one.load ? load(one, jobs.length) : h('p', { class: 'quiet' }, 'Accepts jobs, but does not run them'),
     one.workTypes.length > 0 &&
       h(
         'p',
@@ -268,7 +268,7 @@ function card(one, { running }, may) {
 
 function pauseButton(isPaused) {
   return action(
-    isPaused ? 'End the pause' : `Pause for ${PAUSE_HOURS} hours`,
+    isPaused ? 'Resume work' : `Pause for ${PAUSE_HOURS} hours`,
     async () => {
       await (isPaused ? call('DELETE', 'pause') : call('PUT', 'pause', { parameters: { seconds: PAUSE_HOURS * 3600 } }));
       await network.read();
@@ -283,7 +283,7 @@ const SYSTEMS = [
   [/^windows/, 'Windows'],
 ];
 
-/** Processors, memory, GPUs and system as pairs of a name and a text. The text is empty for what was not announced. */
+/** Returns processors, memory, GPUs and OS as [label, text] pairs. The text is falsy if the machine did not announce the value. */
 export function hardware({ cpus, 'memory-mb': memory, gpus, 'gpu-model': model, os = '', arch }) {
   const gibibytes = memory / 1024;
   return [
@@ -294,7 +294,7 @@ export function hardware({ cpus, 'memory-mb': memory, gpus, 'gpu-model': model, 
   ];
 }
 
-/** How a machine is reached, in a few words. */
+/** Describes whether a machine is reached directly, through a relay, or not at all. */
 export function reached({ way, relay, relayName }) {
   return way === 'RELAYED' ? ['Reached through ', machine(relay, relayName)] : way === 'DIRECT' ? 'Reached directly' : 'Not reached';
 }
@@ -309,10 +309,10 @@ function offCard(one) {
 }
 
 /**
- * How many jobs run on a machine. Its slots differ by work type, so there is no total to compare with. A machine without
- * work types accepts no jobs at the moment: these are not its hours, other programs use it, or it stops.
+ * Renders a machine's load. Slots differ by work type, so no total capacity is shown. A machine without work types currently accepts no
+ * jobs, because it is outside its working hours, busy with other programs, or shutting down.
  *
- * @param known jobs that run there: a machine announces its load only now and then
+ * @param known the number of jobs known to run there, which can be more recent than the machine's periodic announcement
  */
 export function load({ peerId, load: of, workTypes, reloadFailure, obstacles = {}, failing = [] }, known = 0) {
   const reasons = [...new Set(Object.values(obstacles))];

@@ -1,11 +1,11 @@
-// The search and the time filter of the list of jobs.
+// The search field and time filter of the job list.
 
 import { now } from './api.js';
 import { h } from './dom.js';
 import { choice } from './parts.js';
 import { replace } from './router.js';
 
-const TYPING_PAUSE = 300;
+const TYPING_DELAY = 300;
 
 /** In minutes. */
 const PERIODS = [
@@ -16,7 +16,7 @@ const PERIODS = [
   ['range', 'from … to …'],
 ];
 
-/** The parameters of the call for the filters in the address. */
+/** Converts the filters in the page's URL to API query parameters. */
 export function queryOf({ period, from, to, ...others }) {
   const after = Number(period) ? now() - period * 60000 : from;
   return { submittedAfter: new Date(after).toJSON(), submittedBefore: new Date(to).toJSON(), ...others };
@@ -26,7 +26,7 @@ export function searchField(value, change) {
   let timer = 0;
   const oninput = ({ target }) => {
     clearTimeout(timer);
-    timer = setTimeout(() => target.isConnected && change(target.value.trim()), TYPING_PAUSE);
+    timer = setTimeout(() => target.isConnected && change(target.value.trim()), TYPING_DELAY);
   };
   return h(
     'div',

@@ -1,4 +1,4 @@
-// Names of jobs. The list of jobs has no payloads, so the web UI asks for the beginning of each payload that it shows.
+// Display names for jobs. The job list API returns no payloads, so the start of each visible job's payload is fetched separately.
 
 import { isJson, readStored } from './content.js';
 import { h } from './dom.js';
@@ -8,22 +8,22 @@ const BEGINNING = 2048;
 const MAX_LENGTH = 80;
 const MAX_REMEMBERED = 2000;
 
-/** Limits the calls while new jobs rush through a list. */
+/** Limits the request rate while new jobs are arriving quickly. */
 const READ_AT_ONCE = 5;
-const PAUSE = 200;
+const INTERVAL = 200;
 
-/** Members whose text names a job, the best first. */
-const TELLING = ['name', 'title', 'prompt', 'content', 'input', 'file', 'path', 'url', 'query', 'text', 'message'];
+/** JSON members that can serve as a job's name, in order of preference. */
+const NAME_MEMBERS = ['name', 'title', 'prompt', 'content', 'input', 'file', 'path', 'url', 'query', 'text', 'message'];
 
 const STRING = String.raw`"((?:[^"\\]|\\[^u]|\\u.{4})*)`;
 
 /** Matches a JSON member whose value is a string, a number, a boolean or a list of those. */
 const MEMBER = new RegExp(String.raw`"([^"\\]+)"\s*:\s*(?:${STRING}"?|(true|false|-?\d[\d.eE+-]*|\[(?!\s*[{[])[^\]]*\]?))`, 'g');
 
-/** By the id of the job; empty for a payload that is private, or is neither JSON nor files. */
+/** Cached names by job id. The name is empty if the payload is private, or is neither JSON nor files. */
 const names = new Map();
 
-/** The number and the files of a child, else the label "name", else the names of the files or a text of the payload; empty if there is none. */
+/** Returns a job's display name: a child's number and files, the "name" label, the file names, or a payload excerpt. May be empty. */
 export function nameOf(job, stored) {
   const text =
     job.part?.files.join(', ') ||
@@ -51,7 +51,7 @@ const describe = ({ name, files, mediaType, text }) =>
 
 const shortened = text => (text.length > MAX_LENGTH ? text.slice(0, MAX_LENGTH) + '…' : text);
 
-/** The type and the name for a list. The id stands in for a missing name. */
+/** Renders a job's type and name for a list, falling back to the id if it has no name. */
 export function jobName(job) {
   const isUnread = !job.labels?.name && !job.part?.files.length && !names.has(job.id);
   if (isUnread) {
@@ -64,13 +64,13 @@ export function jobName(job) {
   ];
 }
 
-/** Returns the best naming member, else all plain members, else the JSON itself. The payload may be cut off. */
+/** Returns the preferred name member, or else all simple members, or else the JSON itself. The payload may be truncated. */
 function excerpt(payload) {
   const beginning = payload.slice(0, BEGINNING).trim();
   const found = beginning.startsWith('{') || /^\[\s*\{/.test(beginning) ? [...beginning.matchAll(MEMBER)] : [];
-  const telling = TELLING.map(name => found.find(([, key, text]) => key === name && text)).find(Boolean);
+  const naming = NAME_MEMBERS.map(name => found.find(([, key, text]) => key === name && text)).find(Boolean);
   const members = found.map(([, key, text, other]) => `${key}: ${other ?? decoded(text)}`).join(', ');
-  const string = telling?.[2] ?? new RegExp(`^${STRING}`).exec(beginning)?.[1];
+  const string = naming?.[2] ?? new RegExp(`^${STRING}`).exec(beginning)?.[1];
   const text = string === undefined ? members || beginning.replace(/^\{\s*\}$/, '') : decoded(string);
   return shortened(text.replace(/\s+/g, ' ').trim());
 }
@@ -89,7 +89,7 @@ const readSoon = paced(
       readSoon();
     }
   },
-  PAUSE,
+  INTERVAL,
   new AbortController().signal,
 );
 

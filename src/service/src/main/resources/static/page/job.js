@@ -1,4 +1,4 @@
-// One job: why it has failed, its input and its result, and what happened to it.
+// The job detail page: error, input, result and history.
 
 import { call, follow, get } from './api.js';
 import { showAttempts, traceView } from './attempts.js';
@@ -36,7 +36,7 @@ import { protocol, steps } from './timeline.js';
 const RETRY = 1500;
 const MAX_RELATED = 10;
 
-/** What a job waits for changes without an entry in its history. */
+/** Polling interval, because a job's wait reason can change without an event. */
 const RECHECK = 3000;
 
 export async function show({ element, id, signal, may }) {
@@ -78,7 +78,7 @@ export async function show({ element, id, signal, may }) {
   const readJob = async () => {
     const next = await get(path, {}, signal);
     signal.throwIfAborted();
-    // Answers may overtake each other.
+    // Responses can arrive out of order, so ignore a stale one.
     if (job?.finishedAt && isOpen(next)) {
       return;
     }
@@ -92,7 +92,7 @@ export async function show({ element, id, signal, may }) {
     await Promise.all([
       job.children && drawChildren(job),
       job.result && fillOnce(result, 'Result', readResult),
-      // A job that takes the result of another one has no input before that is there.
+      // If the input is another job's result, it is not available until that job has finished.
       !job.outcomeOnly && (!job.payloadFrom || job.attempts.length > 0) && fillOnce(input, 'Input', readInput),
     ]);
   };
@@ -110,13 +110,13 @@ export async function show({ element, id, signal, may }) {
     ];
   }
 
-  /** The job names the media type also if the download does not, as for an unknown charset. */
+  /** Uses the media type from the job, because the download may not report it, for example if the charset is unknown. */
   async function readResult() {
     const stored = await readStored(id, 'result', signal);
     return preview(stored.files ? stored : { ...stored, mediaType: job.result.mediaType }, signal);
   }
 
-  /** An open job is followed, from its beginning: the entries have numbers, so that none counts twice. */
+  /** Loads the job and, if it is unfinished, streams its events from the start. Sequence numbers prevent duplicates after a reconnect. */
   async function read() {
     await readJob();
     if (isOpen(job)) {
@@ -190,7 +190,7 @@ function buttons(job, path, changed) {
   ];
 }
 
-/** Shows the predecessors and the successors. A predecessor that was deleted, or is one of very many, has only its id. */
+/** Shows the predecessors and successors. Predecessors that were deleted or exceed MAX_RELATED are shown by id only. */
 async function showRelated(element, job, signal) {
   const ids = [...new Set([job.payloadFrom, ...job.after, ...job.afterAny].filter(Boolean))];
   const [successors, ...predecessors] = await Promise.all([
@@ -225,7 +225,7 @@ const jobLink = id => h('a', { href: link('jobs/' + id) }, h('code', null, id));
 
 const isTemporary = failure => failure.status === 0 || failure.status >= 500;
 
-/** Fills a hidden section with what never changes, so that it keeps its view and its scroll position. */
+/** Loads immutable content into a section only once, so that the selected view and scroll position are preserved. */
 async function fillOnce(section, title, read) {
   if (section.hidden) {
     section.hidden = false;
@@ -271,12 +271,12 @@ function summary(job) {
         'p',
         { class: 'note warn' },
         machine(job.requester, job.requesterName),
-        ' accepted the job. Its submitter can see the details there. Only its outcome is known here.',
+        ' accepted the job. This peer knows only the outcome. The submitter can see the details there.',
       ),
   ];
 }
 
-/** The last line of the detail names the part and its machine. */
+/** Links to the failed child. The last line of the detail identifies the child and its machine. */
 function failedPart({ job, detail, stackTrace }) {
   return h(
     'div',
@@ -305,7 +305,7 @@ function replayHint({ id, type, parent, attempts }) {
   );
 }
 
-/** Texts of peers name workers by the end of their ids. */
+/** Replaces the abbreviated peer ids in a message with the workers' names. */
 function withNames(text, job) {
   return job.attempts.reduce(
     (known, attempt) => (attempt.workerName ? known.replaceAll('…' + attempt.worker.slice(-6), attempt.workerName) : known),

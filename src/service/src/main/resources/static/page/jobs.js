@@ -14,12 +14,12 @@ import { link, replace } from './router.js';
 import { Selection } from './selection.js';
 import { VirtualList } from './virtual-list.js';
 
-/** The first jobs come soon, and those behind them in few parts. */
+/** Page sizes: a small first page for a fast start, then large pages for fewer requests. */
 const FIRST = 100;
 const FURTHER = 1000;
-const COUNTS_PAUSE = 3000;
+const COUNTS_INTERVAL = 3000;
 
-/** The filters that only links set. */
+/** Filters that have no form control. They are set by links and shown as removable labels. */
 const REMOVABLE = [
   ['label', 'Label'],
   ['submitter', 'Client'],
@@ -29,7 +29,7 @@ const REMOVABLE = [
   ['parent', 'Parent'],
 ];
 
-/** The links above the list. The peer does not count the retrying jobs, which are among the waiting and the scheduled ones. */
+/** The status tabs above the list. "Retrying" has no count, because the peer counts those jobs as waiting or scheduled. */
 const STATES = [
   [null, 'All', {}],
   ...COUNTS.toSpliced(-1, 0, [null, 'Retrying', { retrying: 'true' }]),
@@ -38,7 +38,7 @@ const STATES = [
   [null, 'Cancelled', { status: 'CANCELLED' }],
 ];
 
-/** What was read for the latest filters, so that the way back leads to the same place in a long list. */
+/** The jobs loaded for the latest filters, cached so that the Back button returns to the same position in a long list. */
 let remembered = { filters: '', items: [], cursor: null };
 
 const HEADS = [
@@ -87,7 +87,7 @@ export function jobRow(job) {
   );
 }
 
-/** Whether a job that has changed belongs into a list with these filters. */
+/** Whether an updated job matches the list's filters. */
 function matches(job, filters) {
   const [name, ...value] = (filters.label ?? '').split('=');
   return (
@@ -119,7 +119,7 @@ export function show(view) {
     showStates({ ...part, element: states });
     showList({ ...part, element: found });
   };
-  /** Replaces the list alone, so that the field keeps the focus. */
+  /** Re-renders only the list, so that the search field keeps the focus. */
   const search = text => {
     filters.search = text;
     history.replaceState(history.state, '', link('jobs', filters));
@@ -159,7 +159,10 @@ export function show(view) {
   list(view.isReturn);
 }
 
-/** Links to the main states. The counts cover the whole store, so they need a list of all clients' jobs, filtered at most by type. */
+/**
+ * Renders the status tabs. The counts cover the entire store, so they are shown only to admins, and only if no filter other than type or
+ * status is set.
+ */
 function showStates({ element, parameters: { status: chosen, retried, retrying, type, ...others }, signal, may }) {
   const draw = queues =>
     render(
@@ -191,7 +194,7 @@ function showStates({ element, parameters: { status: chosen, retried, retrying, 
     );
   draw(null);
   if (may('admin') && !Object.values(others).some(Boolean)) {
-    every(COUNTS_PAUSE, signal, read);
+    every(COUNTS_INTERVAL, signal, read);
     read();
   }
 }
@@ -217,7 +220,7 @@ function showList(view) {
       await more();
     }
   };
-  /** The stream of all jobs does not tell which jobs were deleted or retried. */
+  /** Reloads the list from the start, because the job event stream does not report deleted or retried jobs. */
   const readAgain = () => {
     [items, cursor, isRead] = [[], null, false];
     return refresh();
@@ -234,7 +237,7 @@ function showList(view) {
     const isFiltered = Object.values(filters).some(Boolean);
     render(
       note,
-      // The calls by filter cannot search, so they would change more jobs than the list has. Nor do they change children.
+      // Hide the bulk actions during a search, because the bulk API cannot search and would affect too many jobs. It also skips children.
       isDead && deadGroups(items, filters, Boolean(cursor), view.may('submit') && !query.search && !query.parent && changeGroup),
       isDead &&
         cursor &&
@@ -245,7 +248,7 @@ function showList(view) {
           action('Include all', readAll, { class: 'link' }),
         ),
       waiting.length > 0 &&
-        h('button', { type: 'button', class: 'news', onclick: showWaiting }, `${plural(waiting.length, 'new job')}, show`),
+        h('button', { type: 'button', class: 'news', onclick: showWaiting }, `Show ${plural(waiting.length, 'new job')}`),
       !isRead && h('p', { class: 'empty' }, 'Loading…'),
       cursor && !items.length && h('p', { class: 'empty' }, 'Searching older jobs…'),
       isRead &&
@@ -264,9 +267,9 @@ function showList(view) {
     draw();
   }
 
-  /** Reads the first page again and keeps what was read behind it. */
+  /** Reloads the first page, and keeps the older jobs that are already loaded. */
   async function refresh() {
-    // The answer can be older than the changes that arrive before it.
+    // Buffer the updates that arrive during the request, because the response may be older than they are.
     const meanwhile = [];
     const number = ++asked;
     const keep = event => meanwhile.push(event.detail);
@@ -274,10 +277,10 @@ function showList(view) {
     try {
       const page = await get('jobs', { ...query, limit: query.search ? FURTHER : FIRST }, signal);
       if (number < answered) {
-        return; // A later answer has overtaken this one.
+        return; // A newer response has already been applied.
       }
       answered = number;
-      // The cursor is the last job that was looked at, which a search need not have found.
+      // The cursor is the last job scanned, which need not match the search.
       const older = page.nextCursor ? items.filter(job => job.id < page.nextCursor) : [];
       cursor = older.length || (query.search && isRead) ? cursor : page.nextCursor;
       items = [...page.items, ...older];
@@ -322,18 +325,18 @@ function showList(view) {
     } else if (isWanted && (!items.length || job.id > items[0].id)) {
       waiting = [job, ...waiting].sort((one, other) => (one.id < other.id ? 1 : -1));
     } else if (isWanted && (!cursor || job.id >= cursor)) {
-      // An older job has come into this state, for example by failing again.
+      // An older job now matches the filters, for example because it has failed again.
       items = items.toSpliced(items.findLastIndex(one => one.id > job.id) + 1, 0, job);
     }
   }
 
-  /** Only the peer can tell whether a job has the words. */
+  /** Repeats the search on the server, because the client cannot tell whether an updated job matches the search terms. */
   const searchAgain = paced(refresh, 3000, signal);
-  /** New jobs are not pushed in above what someone reads. */
+  /** Renders updates. New jobs are held back while the user has scrolled down, so that the list does not shift. */
   const drawChanges = paced(() => (scrollY > 200 || !waiting.length ? draw() : showWaiting()), 100, signal);
-  // The stream of all jobs reports neither children nor their counts.
+  // Poll for children and their counts, which the job event stream does not report.
   every(
-    COUNTS_PAUSE,
+    COUNTS_INTERVAL,
     signal,
     () => (query.parent || items.slice(0, FIRST).some(job => job.children && !job.finishedAt)) && scrollY <= 200 && refresh(),
   );
@@ -341,7 +344,7 @@ function showList(view) {
   updates.addEventListener(
     'job',
     event => {
-      // Before the first answer, a change would look like the whole list.
+      // Ignore updates until the first page has loaded, or they would appear to be the entire list.
       if (isRead) {
         changed(event.detail);
         drawChanges();
@@ -354,7 +357,7 @@ function showList(view) {
   refresh();
 }
 
-/** What to do where there is no job yet. */
+/** The empty state that is shown before any job has been submitted. */
 export function emptyJobs(may) {
   return h(
     'div',

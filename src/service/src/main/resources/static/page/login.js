@@ -1,11 +1,11 @@
-// Says how to log in, and asks for a key.
+// The login form, which asks for an API key.
 
 import { isDashboard } from './dashboard.js';
 import { h } from './dom.js';
 
 export function show(parent, failure, enter) {
   const key = h('input', { type: 'password', id: 'key', autocomplete: 'current-password', required: true });
-  // Not merged into an earlier form, whose field would keep the key that was refused.
+  // Replace the form instead of updating it, so that a rejected key is cleared from the field.
   parent.replaceChildren(
     h(
       'form',

@@ -1,4 +1,4 @@
-// One machine: what it is, what it does, what it has done.
+// The machine detail page: hardware, current load and recent jobs.
 
 import { call, get } from './api.js';
 import { h, render } from './dom.js';
@@ -34,7 +34,7 @@ export async function show({ element, id, signal, may }) {
           one?.workTypes.length > 0 && one.workTypes.map(type => h('a', { class: 'label', href: link('new', { type }) }, type)),
         ],
         ['Code version', one?.codeVersion],
-        ['Last seen', known?.lastSeen && (known.self ? 'this peer answers' : age(known.lastSeen))],
+        ['Last seen', known?.lastSeen && (known.self ? 'now (this peer)' : age(known.lastSeen))],
         ['Connection', one?.reach && [reached(one.reach), '. ', one.reach.detail]],
         ['Version', one?.version],
         ['Peer id', h('code', null, id)],
@@ -46,7 +46,7 @@ export async function show({ element, id, signal, may }) {
           ]),
       ]),
       seen.jobs.length > 0 && [
-        h('div', { class: 'heading' }, h('h2', null, 'Its latest jobs from here'), h('a', { href: link('jobs', { worker: id }) }, 'All')),
+        h('div', { class: 'heading' }, h('h2', null, 'Latest jobs from this peer'), h('a', { href: link('jobs', { worker: id }) }, 'All')),
         jobHeads(),
         h(
           'ul',
@@ -82,7 +82,7 @@ export async function show({ element, id, signal, may }) {
         };
         draw();
       } catch {
-        // The stream says when the peer is back.
+        // Ignored. The event stream triggers a reload when the peer is back.
       }
     },
     1000,
@@ -111,9 +111,9 @@ function attributes(one) {
   return added.length ? added.map(([name, value]) => h('span', { class: 'label' }, `${name}=${value}`)) : null;
 }
 
-/** Asks first: the machine has to be invited again to come back. */
+/** Removes a machine from the network after confirmation, since it needs a new invitation to rejoin. */
 export async function remove(id, name) {
-  if (confirm(`Remove ${name} from the network? It neither gets nor submits jobs until it is invited again.`)) {
+  if (confirm(`Remove ${name} from the network? It cannot run or submit jobs until it is invited again.`)) {
     await call('DELETE', 'network/members/' + encodeURIComponent(id));
     location.hash = link('add');
   }

@@ -1,10 +1,10 @@
-// The common part of Markdown as elements: headings, lists, quotes, code, tables, emphasis and links. HTML stays text.
-// Pictures become links, since loading one would tell its host who reads the result.
+// Renders a subset of Markdown: headings, lists, quotes, code, tables, emphasis and links. HTML is shown as text. Images become links,
+// because loading one would reveal to its host who is viewing the result.
 
 import { h } from './dom.js';
 import { table } from './table.js';
 
-/** Limits the nesting of hostile text. The patterns limit their lengths for the same reason. */
+/** Maximum nesting depth, as a defense against malicious input. The patterns have bounded lengths for the same reason. */
 const MAX_DEPTH = 6;
 
 const FENCE = /^ {0,3}(`{3,}|~{3,})/;
@@ -33,7 +33,7 @@ function blocks(lines, depth) {
   }
   const made = [];
   let at = 0;
-  /** The current line, and the next ones that belong to it. */
+  /** Consumes the current line, and the following lines that match the predicate. */
   const takeWhile = belongs => {
     const from = at++;
     while (at < lines.length && belongs(lines[at])) {
@@ -122,7 +122,7 @@ function inline(text) {
 
 function span({ escaped, code, label, target, strong, emphasis }) {
   if (target) {
-    // A relative address would lead to this peer.
+    // Link only absolute URLs, because a relative one would point to this peer.
     return /^https?:\/\//i.test(target)
       ? h('a', { href: target, target: '_blank', rel: 'noreferrer' }, label ? inline(label) : target)
       : label;

@@ -6,15 +6,15 @@ import { every, paced, updates } from './updates.js';
 
 class Network extends EventTarget {
   machines = [];
-  /** Members that are off, the one that was seen last first. */
+  /** Offline members, most recently seen first. */
   off = [];
-  /** By peer id, when the pause of a machine ends. */
+  /** The end of each machine's pause, by peer id. */
   pauses = new Map();
   types = [];
   isRead = false;
   #started = false;
 
-  /** Reads them now, and again from time to time: machines announce themselves every few seconds. */
+  /** Starts polling for machines and work types. Machines announce themselves every few seconds. */
   start() {
     if (this.#started) {
       return;
@@ -42,34 +42,34 @@ class Network extends EventTarget {
           peerName(one.name, one.peerId).localeCompare(peerName(other.name, other.peerId), 'en', { numeric: true }),
       );
       const on = new Set(this.machines.map(one => one.peerId));
-      // A member that has just connected is on, although its first announcement is still to come.
+      // A member that has just connected counts as online, even before its first announcement.
       this.off = members.items
         .filter(one => !one.self && !on.has(one.peerId) && (one.lastSeen || !one.connected))
         .sort((one, other) => (other.lastSeen ?? '').localeCompare(one.lastSeen ?? ''));
       this.types = types.items;
       this.isRead = true;
       const self = this.machines.find(one => one.self);
-      document.getElementById('self').textContent = self ? `${peerName(self.name, self.peerId)} answers, version ${self.version}` : '';
+      document.getElementById('self').textContent = self ? `Served by ${peerName(self.name, self.peerId)}, version ${self.version}` : '';
       this.dispatchEvent(new Event('change'));
     } catch {
-      // The next reading will do, and updates.js says when the peer is gone.
+      // Ignored. The next poll retries, and updates.js reports when the peer is offline.
     }
   }
 
-  /** Resolves once they have been read for the first time. */
+  /** Resolves once the machines and work types have been loaded for the first time. */
   async whenRead() {
     if (!this.isRead) {
       await new Promise(resolve => this.addEventListener('change', resolve, { once: true }));
     }
   }
 
-  /** Names of all work types that are known here or done by a machine. */
+  /** Returns the names of all work types that this peer knows or that any machine offers. */
   typeNames() {
     const names = [...this.types.map(type => type.name), ...this.machines.flatMap(machine => machine.workTypes)];
     return [...new Set(names)].sort();
   }
 
-  /** The options of a filter; what the address names is among them even if it is not known. */
+  /** Returns the options of the type filter. The selected type is included even if it is unknown. */
   typeChoices(chosen) {
     return [...new Set([...this.typeNames(), ...(chosen ? [chosen] : [])])].map(name => [name, name]);
   }

@@ -1,4 +1,4 @@
-// The outcomes of all jobs in the network, and who did how much.
+// The outcomes of all jobs in the network, and the totals per worker.
 
 import { get } from './api.js';
 import { h, render } from './dom.js';
@@ -48,7 +48,7 @@ export function show({ element, parameters: filters, signal }) {
   drawChoices();
   element.append(totals, choices, note, columnHeads('Status', 'Type', 'Machine', 'Details', 'Duration', 'Received'), list.element);
 
-  /** Reads the page behind a cursor, or the first one again. */
+  /** Loads the page after the given cursor, or reloads the first page if there is no cursor. */
   async function read(from) {
     if (isReading) {
       return;
@@ -110,7 +110,7 @@ function row(outcome) {
   );
 }
 
-/** Each worker with its share of the longest run time. */
+/** Renders a bar chart of each worker's total run time, scaled to the largest total. */
 function bars(all) {
   const most = Math.max(1, ...all.map(total => milliseconds(total.runTime)));
   return (

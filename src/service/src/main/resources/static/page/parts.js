@@ -1,4 +1,4 @@
-// What several views show.
+// UI components and helpers that are shared by several views.
 
 import { now } from './api.js';
 import { h } from './dom.js';
@@ -9,16 +9,16 @@ const OPEN = ['SCHEDULED', 'QUEUED', 'SOLICITING', 'DIALING', 'RUNNING'];
 
 export const OUTCOMES = ['SUCCEEDED', 'FAILED', 'REFUSED', 'CANCELLED', 'EXPIRED'];
 
-/** Values of the filter for the status that stand for several. */
+/** Status filter values that combine several statuses. */
 export const WAITING = 'QUEUED,SOLICITING';
 export const DEAD = 'FAILED,EXPIRED,REFUSED';
 
-/** Whether a job can still change. */
+/** Whether a job is unfinished. */
 export const isOpen = job => OPEN.includes(job.status);
 
 export const isRetriable = job => !isOpen(job) && job.status !== 'SUCCEEDED' && !job.retriedBy && !job.parent && !job.outcomeOnly;
 
-/** The attempts at which a worker began to work. */
+/** Returns the attempts that a worker actually started. */
 export const startedAttempts = job => job.attempts.filter(attempt => attempt.startedAt && attempt.end !== 'NOT_BEGUN');
 
 /** When the delay or the backoff of a job ends; null if it waits for neither. */
@@ -52,7 +52,7 @@ export const progressBar = ({ percent, message }) => [
   ` ${percent}\u2009% ${message}`,
 ];
 
-/** A time as its distance from now, which is kept up to date. */
+/** Renders a relative time, such as "3 min ago", which updates automatically. */
 export function age(time) {
   return h('time', { datetime: time, title: clock(time), 'data-shows': 'age' }, relativeTime(time));
 }
@@ -64,11 +64,11 @@ export function duration(start, end) {
     : h('time', { datetime: start, 'data-shows': 'span' }, span(now() - Date.parse(start)));
 }
 
-/** How long a job has waited since it was due, backoffs included, and how long workers have worked on it. Either may be absent. */
+/** Returns how long a job has waited since it was due, including backoffs, and its total run time. Either may be false. */
 export function timesOf(job) {
   const attempts = startedAttempts(job);
   const time = now();
-  // The time in which children run is neither waiting nor work of their parent.
+  // The time during which children run counts as neither waiting time nor run time of the parent.
   const end = Date.parse(job.children ? (attempts.at(-1)?.endedAt ?? job.submittedAt) : job.finishedAt) || time;
   const due = Math.max(Date.parse(job.submittedAt), Date.parse(job.runAt) || 0);
   // "Run now" lets a job start before it is due.
@@ -81,7 +81,7 @@ export function timesOf(job) {
   };
 }
 
-/** Brings the times on the web UI up to date. */
+/** Refreshes all relative times and running durations on the page. */
 export function tick() {
   for (const time of document.querySelectorAll('time[data-shows]')) {
     const text = time.dataset.shows === 'age' ? relativeTime(time.dateTime) : span(now() - Date.parse(time.dateTime));
@@ -102,24 +102,24 @@ export function labels(all) {
   );
 }
 
-/** What went wrong, and what to do. */
+/** Renders an error as an alert. */
 export function problem(failure) {
   return h('div', { class: 'note bad', role: 'alert' }, errorText(failure.message));
 }
 
-/** An error with its line breaks, such as a stack trace. */
+/** Renders an error message, preserving the line breaks of a stack trace. */
 export function errorText(text) {
   return text.includes('\n') ? h('pre', { class: 'trace' }, text) : text;
 }
 
-/** A heading of a view, with what can be done there. */
+/** Renders a view's heading and its action buttons. */
 export function heading(title, ...actions) {
   return h('div', { class: 'heading' }, h('h1', { tabindex: -1 }, title), h('div', { class: 'actions' }, actions));
 }
 
 const COLUMNS = ['state', 'type', 'where', 'labels', 'took', 'when'];
 
-/** The heads of the six columns in a list of rows. Screen readers read each row as one link, and need none. */
+/** Renders the six column headers of a list. They are hidden from screen readers, which read each row as one link. */
 export function columnHeads(...titles) {
   return h(
     'div',
@@ -160,7 +160,7 @@ export function recordTable(titles, rows) {
   );
 }
 
-/** A filter that changes the address. */
+/** A drop-down filter with an additional "all" option. */
 export function choice(label, value, options, change) {
   return h(
     'label',
@@ -175,7 +175,7 @@ export function choice(label, value, options, change) {
   );
 }
 
-/** Names with values. */
+/** Renders [name, value] pairs as a definition list, skipping empty values. */
 export function facts(pairs) {
   return h(
     'dl',
@@ -184,7 +184,7 @@ export function facts(pairs) {
   );
 }
 
-/** A button that does something once at a time and shows why it did not work. */
+/** A button that is disabled while its action runs, and shows the error if the action fails. */
 export function action(text, act, properties = {}) {
   return h(
     'button',
@@ -207,13 +207,13 @@ export function action(text, act, properties = {}) {
   );
 }
 
-/** A text that is meant to be pasted elsewhere, with a button that copies it. */
+/** A code snippet with a Copy button. */
 export function copyable(text) {
   const code = h('code', { tabindex: 0 }, text);
   return h('div', { class: 'copyable' }, code, h('button', { type: 'button', onclick: event => copy(code, event.currentTarget) }, 'Copy'));
 }
 
-/** Browsers lend the clipboard to pages with TLS or on this machine; elsewhere the text is selected. */
+/** Copies the snippet. The clipboard API requires HTTPS or localhost, so the text is also selected for manual copying. */
 async function copy(code, button) {
   getSelection().selectAllChildren(code);
   try {

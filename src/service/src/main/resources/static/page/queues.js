@@ -1,4 +1,4 @@
-// The queue of each work type: what is in it now, and how its jobs have ended in the last hour.
+// The queues page: current job counts per work type, and the outcomes of the last hour.
 
 import { call, get } from './api.js';
 import { changeAll } from './dead-jobs.js';
@@ -8,7 +8,7 @@ import { every } from './updates.js';
 import { action, DEAD, heading, problem, recordTable, WAITING } from './parts.js';
 import { link } from './router.js';
 
-const PAUSE = 3000;
+const INTERVAL = 3000;
 
 /** The counts of a queue, each with its title and the filter that lists its jobs. */
 export const COUNTS = [
@@ -45,7 +45,7 @@ export async function show({ element, parameters: { cursor }, signal, may }) {
       nextCursor && h('p', null, h('a', { href: link('queues', { cursor: nextCursor }) }, 'More')),
     );
   };
-  // The report is outside the table, so that the next poll does not remove it.
+  // The status message is outside the table, so that the next poll does not remove it.
   const button = (text, act) =>
     action(
       text,
@@ -77,10 +77,10 @@ export async function show({ element, parameters: { cursor }, signal, may }) {
     h(
       'p',
       { class: 'hint' },
-      'The counts are those of all clients, and a batch counts as one job. Each bar is five minutes. The run time is the median of the latest successes.',
+      'The counts cover all clients, and a batch counts as one job. Each bar is five minutes. The run time is the median of recent successful jobs.',
     ),
   );
-  every(PAUSE, signal, () => read().catch(() => {}));
+  every(INTERVAL, signal, () => read().catch(() => {}));
   await read();
 }
 
@@ -133,7 +133,7 @@ async function setReward({ type, reward }) {
   }
 }
 
-/** Resolves to a report, or to null if the user declines. */
+/** Resolves to a summary message, or to null if the user declines. */
 async function retryDead({ type }) {
   return confirm(`Retry all dead ${type} jobs?`) ? changeAll('retry', { type }) : null;
 }

@@ -1,4 +1,4 @@
-// The request that submits a job, for the peer and for a terminal.
+// Builds job submission requests, both for the API and as curl commands.
 
 import { address, get, getContract, now } from './api.js';
 import { h } from './dom.js';
@@ -6,9 +6,9 @@ import { action, copyable } from './parts.js';
 
 const isSet = value => !['null', '""', '[]', '{}'].includes(JSON.stringify(value ?? null));
 
-/** The options that make a new job equal to this one. The contract says which members of a job are options. */
+/** Returns the submission options that reproduce a job. The OpenAPI document defines which of the job's members are options. */
 export async function optionsOf(job) {
-  // A job shows its delay as runAt too, and a submission may have only one of them.
+  // Exclude "delay": a job also reports it as "runAt", and a submission may contain only one of the two.
   const { type, payload, payloadFrom, delay, ...options } = (await getContract()).components.schemas.JobSubmission.properties;
   // Only a schedule may set this label.
   const { schedule, ...labels } = job.labels ?? {};
@@ -24,7 +24,7 @@ export async function optionsOf(job) {
   );
 }
 
-/** The payload is JSON text and stays as it is. Empty options are left out. */
+/** Builds the request body. The payload is JSON text and is embedded verbatim. Empty options are omitted. */
 export function requestBody(type, payload, options) {
   const members = Object.entries(options)
     .filter(([, value]) => isSet(value))
@@ -32,7 +32,7 @@ export function requestBody(type, payload, options) {
   return `{"type":${JSON.stringify(type)}${payload ? `,"payload":${payload}` : ''}${members.join('')}}`;
 }
 
-/** The options as a query, for the calls whose body is taken by a batch or a file. A list becomes a repeated parameter. */
+/** Encodes the options as query parameters, for requests whose body is a batch or a file. A list becomes a repeated parameter. */
 export function optionsQuery({ labels, workers, readers, ...others }) {
   const parameters = { ...others, label: Object.entries(labels || {}).map(label => label.join('=')), worker: workers, reader: readers };
   return new URLSearchParams(
@@ -45,7 +45,7 @@ export function optionsQuery({ labels, workers, readers, ...others }) {
   );
 }
 
-/** A button that shows and copies the command for a POSIX shell. The command has a variable in place of the key. */
+/** A button that shows and copies a curl command for a POSIX shell. The command uses $KEY in place of the API key. */
 export function curlButton(body) {
   const shown = h('div');
   const copy = async () => {

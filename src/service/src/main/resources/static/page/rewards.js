@@ -1,4 +1,4 @@
-// What each machine, each pool and the deployment itself have earned with the jobs of this store, by month.
+// The rewards page: monthly earnings of each machine, each pool and the deployment itself, for the jobs in this store.
 
 import { get, getBlob } from './api.js';
 import { h, render } from './dom.js';
@@ -48,7 +48,7 @@ function row({ month, kind, id, name, reward, jobs }) {
   return [`${month} ${kind} ${id}`, [payee, month, jobs ? count(jobs) : '–', count(reward), kind === 'MACHINE' && h('code', null, id)]];
 }
 
-/** Old sums have no number of jobs, so neither has a total that includes one. */
+/** Builds the total row. Old entries have no job count, so the total omits the count if it includes such an entry. */
 function total(items) {
   const sum = name => h('strong', null, items.every(one => one[name]) ? count(items.reduce((all, one) => all + one[name], 0)) : '–');
   return ['total', [h('strong', null, 'Total'), null, sum('jobs'), sum('reward'), null]];

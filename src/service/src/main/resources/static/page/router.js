@@ -1,6 +1,6 @@
-// Addresses of the web UI. They are in the fragment, so that they can be shared, and reach no server.
+// Client-side routing. Routes are in the URL fragment, so they can be shared and are never sent to a server.
 
-/** The address of a view; absent and empty parameters are left out. */
+/** Builds a view's URL, omitting absent and empty parameters. */
 export function link(path, parameters = {}) {
   const query = new URLSearchParams(
     Object.entries(parameters).filter(([, value]) => value !== undefined && value !== null && value !== ''),
@@ -8,7 +8,7 @@ export function link(path, parameters = {}) {
   return '#/' + path + (query.size ? '?' + query : '');
 }
 
-/** The path in parts, and the parameters. */
+/** Returns the current route's path segments and query parameters. */
 export function current() {
   const [path, query] = location.hash.replace(/^#\/?/, '').split('?', 2);
   return { path: path.split('/').filter(Boolean).map(decoded), parameters: Object.fromEntries(new URLSearchParams(query)) };
@@ -22,7 +22,7 @@ function decoded(part) {
   }
 }
 
-/** Changes the address without a new entry in the browser's history. */
+/** Navigates without adding an entry to the browser's history. */
 export function replace(path, parameters) {
   history.replaceState(history.state, '', link(path, parameters));
   dispatchEvent(new HashChangeEvent('hashchange'));

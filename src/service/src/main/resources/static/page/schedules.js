@@ -7,7 +7,7 @@ import { every } from './updates.js';
 import { action, heading, problem, recordTable, status } from './parts.js';
 import { link } from './router.js';
 
-const PAUSE = 3000;
+const INTERVAL = 3000;
 const COLUMNS = ['Name', 'Type', 'Cron', 'Time zone', 'Next run', 'Last result', 'Owner', 'Actions'];
 
 export async function show({ element, parameters: { cursor }, signal, may }) {
@@ -33,7 +33,7 @@ export async function show({ element, parameters: { cursor }, signal, may }) {
       nextCursor && h('p', null, h('a', { href: link('schedules', { cursor: nextCursor }) }, 'More')),
     );
   };
-  // A refusal is shown outside the table, so that the next poll does not remove it.
+  // Errors are shown outside the table, so that the next poll does not remove them.
   const button = (text, act) =>
     action(
       text,
@@ -65,7 +65,7 @@ export async function show({ element, parameters: { cursor }, signal, may }) {
     note,
     list,
   );
-  every(PAUSE, signal, () => read().catch(() => {}));
+  every(INTERVAL, signal, () => read().catch(() => {}));
   await read();
 }
 
@@ -94,7 +94,7 @@ function cells({
     [
       lastJobStatus ? h('a', { href: link('jobs/' + lastJob) }, status(lastJobStatus)) : '–',
       skippedTurns > 0 &&
-        h('p', { class: 'hint' }, `${plural(skippedTurns, 'turn')} skipped, the last at `, time(lastSkippedAt), '. ', lastSkipReason),
+        h('p', { class: 'hint' }, `${plural(skippedTurns, 'run')} skipped, the last at `, time(lastSkippedAt), '. ', lastSkipReason),
     ],
     submitter,
   ];

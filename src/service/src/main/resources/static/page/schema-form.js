@@ -1,6 +1,6 @@
-// A form for the payload of a work type, made from its JSON schema. What a schema says beyond simple members is left to
-// the peer, which checks the payload and names what is wrong.
-// The schema may come from a hostile worker. So its patterns are never run, and references are followed only a few times.
+// Generates a payload form from a work type's JSON Schema. Only simple constraints are checked here; the peer validates the rest. The
+// schema may come from a malicious worker, so its regular expressions are never evaluated, and references are followed only to a limited
+// depth.
 
 import { h } from './dom.js';
 import { fileControl, placeOf } from './uploads.js';
@@ -15,7 +15,7 @@ const object = value => (typeof value === 'object' && value !== null && !Array.i
 const array = value => (Array.isArray(value) ? value : []);
 const scalar = value => (typeof value === 'object' ? undefined : value);
 
-/** The keywords that a form uses, each of the expected type. It looks through references, and through "this or null". */
+/** Normalizes a schema to the keywords that the form uses, with checked types. Resolves references and unwraps nullable types. */
 function simplified(part, root) {
   let schema = object(part);
   for (let depth = 0; depth < MAX_DEPTH; depth++) {
@@ -35,7 +35,7 @@ function simplified(part, root) {
   };
 }
 
-/** A value with the shape that a schema requires, to be filled in. The budget ends schemas that contain themselves. */
+/** Returns a template value with the structure that a schema requires. The budget bounds the work for recursive schemas. */
 export function skeleton(part, root = part, depth = 0, budget = { left: MAX_FIELDS }) {
   if (depth > MAX_DEPTH || budget.left-- <= 0) {
     return undefined;
@@ -70,15 +70,15 @@ export function fileKind(part, root = part) {
   return takesFile(schema) ? 'file' : schema.type === 'array' && takesFile(simplified(schema.items, root)) && 'list';
 }
 
-/** Whether a form can be made: the payload is an object with members that are known. */
+/** Whether a form can be generated, which requires an object schema with declared properties. */
 export const hasForm = schema => Object.keys(simplified(schema, schema).properties).length > 0;
 
 /**
- * The fields, and what they hold. The fields for files keep theirs in the given map; see uploads.js.
+ * Builds the form. File inputs store their files in the given map; see uploads.js.
  *
- * @return {{element, text: function(): string, mark: function(string, string): boolean}} text gives the payload as JSON, and
- *   throws a SyntaxError if a field that takes JSON holds none; mark shows an error at the member that a JSON pointer
- *   names, if there is one
+ * @return {{element, text: function(): string, mark: function(string, string): boolean}} "text" returns the payload as JSON, and throws a
+ *   SyntaxError if a JSON field is invalid. "mark" shows an error at the field identified by a JSON pointer, and returns whether that field
+ *   exists.
  */
 export function form(root, example, files = new Map()) {
   const schema = simplified(root, root);
@@ -96,7 +96,7 @@ export function form(root, example, files = new Map()) {
   // Members of the example that the schema does not describe are kept as JSON.
   const rest = Object.fromEntries(Object.entries(given).filter(([name]) => !Object.hasOwn(schema.properties, name)));
   const further =
-    schema.additionalProperties === false ? null : field('', { description: 'Further members, as a JSON object.' }, rest, false);
+    schema.additionalProperties === false ? null : field('', { description: 'Additional properties, as a JSON object.' }, rest, false);
   return {
     element: h(
       'div',
@@ -111,7 +111,7 @@ export function form(root, example, files = new Map()) {
         .map(([name, json]) => `${JSON.stringify(name)}:${json}`);
       const json = further?.read()?.trim() ?? '{}';
       if (!json.startsWith('{')) {
-        throw new SyntaxError('More must be an object, such as {"name": "value"}.');
+        throw new SyntaxError('The field "More" must be an object, such as {"name": "value"}.');
       }
       const more = json.slice(1, -1).trim();
       return `{${[...members, ...(more ? [more] : [])].join(',')}}`;
@@ -150,7 +150,7 @@ function field(name, schema, value, isRequired, makeControl = control) {
   };
 }
 
-/** The input of a member, and what reads it as JSON; undefined is a member that is left out. */
+/** Returns a property's input element and a function that reads its value as JSON. The function returns undefined to omit the property. */
 function control(id, schema, value, required) {
   const { type, options } = schema;
   if (options?.length) {
@@ -201,7 +201,7 @@ function control(id, schema, value, required) {
   return [area, () => (area.value.trim() === '' ? undefined : checkedJson(area.value))];
 }
 
-/** JSON as it was written, so that long numbers stay what they are. */
+/** Validates JSON and returns the original text, so that large numbers lose no precision. */
 export function checkedJson(text) {
   JSON.parse(text);
   return text;

@@ -1,11 +1,11 @@
-// The jobs of a list that are selected, and what can be done with all of them.
+// Multiple selection and bulk actions for the job list.
 
 import { call } from './api.js';
 import { announce, h, render } from './dom.js';
 import { count, plural } from './format.js';
 import { action, isOpen, isRetriable } from './parts.js';
 
-/** Browsers open six connections to a peer, and the web UI needs some. */
+/** Number of concurrent requests. Browsers allow six connections per host, and the rest of the web UI needs some of them. */
 const AT_ONCE = 3;
 
 const path = job => 'jobs/' + encodeURIComponent(job.id);
@@ -21,12 +21,12 @@ export class Selection {
   #readAgain;
   #isBusy = false;
   #report = '';
-  /** The jobs for which an action is still to be done; null if no action runs. */
+  /** The jobs that the running bulk action has not processed yet, or null if none is running. */
   #left = null;
 
   /**
-   * @param readAll adds the jobs to the list that were not read yet
-   * @param readAgain reads the list from its start
+   * @param readAll loads all remaining pages of the list
+   * @param readAgain reloads the list from the start
    */
   constructor(list, readAll, readAgain) {
     this.#list = list;
@@ -71,7 +71,7 @@ export class Selection {
     );
   }
 
-  /** Runs a change of many jobs unless another one runs, and shows the report that it resolves to. */
+  /** Runs a bulk action unless one is already running, and shows the summary message that it resolves to. */
   async run(change) {
     if (this.#isBusy) {
       return;

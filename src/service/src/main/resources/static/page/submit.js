@@ -1,4 +1,4 @@
-// A new job: the payload by a form or as JSON, its files, and the options that few jobs need.
+// The form for submitting a job: the payload as form fields or JSON, its files, and advanced options.
 
 import { call, get, getBlob, uniqueKey } from './api.js';
 import { readStored } from './content.js';
@@ -35,7 +35,7 @@ export async function show({ element, parameters, signal, may }) {
   const payload = payloadField(type, earlier, files);
   const options = optionFields(earlier?.options ?? {});
   const [failure, progress] = [h('div'), h('span', { class: 'progress' })];
-  // The same key for each try of the same request, so that a job is submitted once even if its answer was lost.
+  // Retries of the same request use the same idempotency key, so that the job is not duplicated if a response is lost.
   const key = uniqueKey();
 
   const body = () => {
@@ -89,7 +89,7 @@ export async function show({ element, parameters, signal, may }) {
           { id: 'type', onchange: event => replace('new', { type: event.target.value }) },
           [...new Set([...names, name])].map(one => h('option', { value: one, selected: one === name }, one)),
         ),
-        h('span', { class: 'hint' }, type?.description ?? 'Another machine does this work. This peer does not know its schema.'),
+        h('span', { class: 'hint' }, type?.description ?? 'Another machine offers this work type. This peer does not know its schema.'),
       ),
       payload.element,
       options.element,
@@ -100,7 +100,7 @@ export async function show({ element, parameters, signal, may }) {
   );
 }
 
-/** Submits a job as JSON, as a form if it has files, or else with the media type of the job that it copies. */
+/** Submits a job as JSON, or as a multipart form if it has files. A copy of an earlier job keeps that job's media type. */
 async function post({ type, json, files, options, earlier, key, onProgress }) {
   const entries = json ? filesIn(json, files) : [];
   const identity = JSON.stringify([json, options, entries.map(([place, file]) => [place, file.name, file.size, file.lastModified])]);
@@ -123,15 +123,15 @@ async function post({ type, json, files, options, earlier, key, onProgress }) {
     place,
     file.digest ? new File([await getBlob(file.path)], file.name, { type: file.mediaType }) : file,
   ];
-  // An administrator may read the files of another client, but cannot refer to them.
+  // An administrator can read another client's files but cannot reference them by digest, so fall back to uploading them.
   return uploadForm(entries).catch(async wrong =>
     wrong.type?.endsWith('unknown-file') ? uploadForm(await Promise.all(entries.map(withBytes))) : Promise.reject(wrong),
   );
 }
 
 /**
- * A job that is to run again with changes. Its input is a "payload" of JSON, with a "mediaType" if that is a special one,
- * and "files". Other content, and JSON that is too large to edit, is "raw". It has no input if that is gone.
+ * Loads an earlier job so that a copy can be edited. JSON input is returned as "payload" and "files", plus "mediaType" if it is not plain
+ * JSON. Other content, and JSON that is too large to edit, is returned as "raw". The input is absent if it has been deleted.
  */
 async function earlierJob(id, signal) {
   const path = 'jobs/' + encodeURIComponent(id);
@@ -140,12 +140,12 @@ async function earlierJob(id, signal) {
     readStored(id, 'payload', signal).catch(wrong => (wrong.status === 410 ? {} : Promise.reject(wrong))),
   ]);
   if (job.type === 'inference' && job.requirements) {
-    // The peer derives the model anew from the payload, which the user may change.
+    // Drop the model requirement. The peer derives it from the payload, which the user may change.
     job.requirements.hard = job.requirements.hard.filter(one => one.attribute !== 'model');
   }
   const options = await optionsOf(job);
   const isPiped = stored.mediaType?.includes('piped=true');
-  // A form cannot say that it is the result of another job.
+  // A multipart form cannot be marked as another job's result, so refer to that job instead.
   if (essence(stored.mediaType) === PENDING || (isPiped && stored.files && job.payloadFrom)) {
     return { type: job.type, options: { ...options, payloadFrom: job.payloadFrom } };
   }
@@ -166,7 +166,7 @@ function inputOf(stored, isPiped) {
 }
 
 function payloadField(type, earlier, files) {
-  // The schema describes neither a piped result, which is only the first argument, nor the texts of a plain form.
+  // The schema does not apply to a piped result, which is only the first argument, or to the string fields of a plain form.
   const schema = earlier?.mediaType ? undefined : type?.payloadSchema;
   const kind = earlier?.isFile ? 'file' : !earlier?.payload && (schema?.contentMediaType ? 'file' : fileKind(schema));
   return earlier?.options.payloadFrom
@@ -176,7 +176,7 @@ function payloadField(type, earlier, files) {
       : editor(schema, type?.example, earlier?.payload, files);
 }
 
-/** The field for a payload that is nothing but a file, or a list of files. */
+/** The input for a payload that consists only of a file or a list of files. */
 function fileField(files, isList, isRequired, raw) {
   const [input, read, note] = fileControl('file', files, '', isList, isRequired);
   return {
@@ -197,7 +197,7 @@ function fileField(files, isList, isRequired, raw) {
 
 function pendingField() {
   return {
-    element: h('p', { class: 'hint' }, 'The input will be the result of the job that payloadFrom names.'),
+    element: h('p', { class: 'hint' }, 'The input will be the result of the job given in payloadFrom.'),
     text: () => undefined,
     mark: () => false,
   };
@@ -205,7 +205,7 @@ function pendingField() {
 
 function complaint(wrong, payload) {
   if (wrong instanceof SyntaxError) {
-    return h('p', { class: 'note bad', role: 'alert' }, `A field is not JSON: ${wrong.message}`);
+    return h('p', { class: 'note bad', role: 'alert' }, `A field is not valid JSON: ${wrong.message}`);
   }
   const unmarked = (wrong.errors ?? []).filter(error => !payload.mark(error.pointer ?? '', error.detail));
   return [
@@ -226,8 +226,8 @@ function isSameJson(one, other) {
 }
 
 /**
- * The payload as a form where the schema allows one, and always as JSON. It begins with the payload of an earlier job, or
- * else with the example. An earlier payload that the form would change, such as a long number, begins as JSON.
+ * The payload editor: a JSON text area, plus a form if the schema allows one. It is prefilled with the earlier job's payload or with the
+ * example. If the form would alter the earlier payload, for example by rounding a large number, the editor starts in JSON mode.
  */
 function editor(schema, example, earlier, files) {
   const first = indentedJson(earlier ?? JSON.stringify(example ?? (hasForm(schema) ? {} : (skeleton(schema) ?? {}))));
@@ -248,10 +248,10 @@ function editor(schema, example, earlier, files) {
         h(
           'span',
           { class: 'hint' },
-          `Each of these files is sent as long as its null stays in its place: ${fileNames([...files.values()])}.`,
+          `These files are sent unless you remove or move their null placeholders: ${fileNames([...files.values()])}.`,
         ),
     );
-  // An untouched copy keeps its bytes, without the indentation that was added for reading.
+  // If the copied payload was not edited, send the original bytes without the indentation added for display.
   const rawText = () => (earlier && area.value === first ? earlier : checkedJson(area.value));
   if (!hasForm(schema)) {
     return { element: raw(), text: rawText, mark: () => false };
@@ -272,7 +272,7 @@ function editor(schema, example, earlier, files) {
       isRaw = !isRaw;
       toggle.textContent = isRaw ? 'Edit as a form' : 'Edit as JSON';
     } catch (wrong) {
-      toggle.textContent = `This is not JSON yet: ${wrong.message}`;
+      toggle.textContent = `This is not valid JSON: ${wrong.message}`;
     }
   }
   return {
@@ -282,7 +282,7 @@ function editor(schema, example, earlier, files) {
   };
 }
 
-/** The fields for the options. Given options stay exactly as they are until their field is changed. */
+/** The fields for the job options. A prefilled option is submitted unchanged unless the user edits its field. */
 function optionFields(given) {
   const field = (label, hint, control, value, parse = text => text) => {
     control.value = value ?? '';
@@ -308,15 +308,15 @@ function optionFields(given) {
       text => `PT${text}S`,
     ),
     maxAttempts: field(
-      'Attempts at most',
-      'How often the job may be started.',
+      'Maximum attempts',
+      'How many times the job may be started.',
       h('input', { id: 'attempts', type: 'number', min: 1, placeholder: 3 }),
       given.maxAttempts,
       Number,
     ),
     labels: field(
       'Labels',
-      'Such as team=search, with commas between them. The label name names the job.',
+      'Comma-separated, such as team=search. The label "name" sets the display name.',
       h('input', { id: 'labels' }),
       Object.entries(given.labels ?? {})
         .map(pair => pair.join('='))
@@ -351,7 +351,7 @@ function optionFields(given) {
     ),
     requirements: field(
       'Requirements',
-      'On the machine, as JSON.',
+      'Required machine attributes, as JSON.',
       h('textarea', { id: 'requirements', class: 'json', spellcheck: 'false' }),
       JSON.stringify(given.requirements),
       JSON.parse,
@@ -361,7 +361,7 @@ function optionFields(given) {
   const others = givenWhere(name => !fields[name]);
   const hasOthers = Object.keys(others).length > 0;
   const further = field(
-    'Further options',
+    'Other options',
     'Any other options of the API, such as callback, as a JSON object.',
     h('textarea', { id: 'further', class: 'json', rows: 5, spellcheck: 'false' }),
     hasOthers ? JSON.stringify(others, null, 2) : '',

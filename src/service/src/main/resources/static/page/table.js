@@ -1,4 +1,4 @@
-// Tables of CSV, of JSON records and of Markdown. The first row has the names of the columns.
+// Renders CSV, JSON records and Markdown tables. The first row contains the column names.
 
 import { h } from './dom.js';
 
@@ -6,7 +6,7 @@ const MAX_ROWS = 200;
 const MAX_COLUMNS = 30;
 const MAX_CELL = 500;
 
-/** Draws the first rows and columns; draw makes the content of a cell from its text. */
+/** Renders a table, truncated to the row and column limits. "draw" converts a cell's text to its content. */
 export function table([head = [], ...rows], draw = text => text) {
   const row = (cells, name) =>
     h(
@@ -32,7 +32,7 @@ export function table([head = [], ...rows], draw = text => text) {
   );
 }
 
-/** The rows of CSV (RFC 4180), up to one more than a table shows. */
+/** Parses CSV (RFC 4180). Returns at most one row more than a table shows, so that truncation can be detected. */
 export function csvRows(text, separator) {
   const cell = new RegExp(`(?:"([^"]*(?:""[^"]*)*)"|([^${separator}\r\n]*))(${separator}|\r\n?|\n|$)`, 'gy');
   const rows = [[]];
@@ -48,7 +48,7 @@ export function csvRows(text, separator) {
   return rows;
 }
 
-/** The rows of an array of objects, up to one row and column more than a table shows; null for other values. */
+/** Converts an array of objects to rows, keeping one row and column more than a table shows. Returns null for other values. */
 export function recordRows(value) {
   if (!Array.isArray(value) || !value.length || !value.every(one => one && Object.getPrototypeOf(one) === Object.prototype)) {
     return null;

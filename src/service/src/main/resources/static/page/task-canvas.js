@@ -1,5 +1,5 @@
-// Paints a task stream. Ten thousand bars that move several times a second are too many for elements, so they go on a
-// canvas. The colours are custom properties of the style sheet, and so follow the light and the dark scheme.
+// Paints the timeline. It uses a canvas, because ten thousand bars that move several times a second would be too slow as DOM elements.
+// Colours come from CSS custom properties, so they follow the light and dark themes.
 
 import { ticks } from './task-layout.js';
 
@@ -11,10 +11,10 @@ const LABEL_PADDING = 6;
 const ARROW = 4;
 
 /**
- * @param scene lanes as "place" gives them, their range and width; "origin", from which the axis counts, or nothing for
- *   the time of day; the selected bar; "brush", two x between which the user drags; and the functions "colourOf" and
- *   "labelOf", which give a colour or the name of a custom property, and a text, for a bar; and
- *   "traced", the job whose fail-overs get arrows
+ * @param scene what to paint. "lanes" is the result of place() for the given "range" and "width". "origin" is the time from which the axis
+ *   counts; without it, the axis shows the time of day. "selected" is the highlighted bar. "brush" holds the two x coordinates of a drag.
+ *   "colourOf" returns a bar's colour or custom property name, and "labelOf" its label. "traced" is the job whose fail-overs are drawn as
+ *   arrows.
  */
 export function paint(canvas, scene) {
   const bottom = scene.lanes.reduce((sum, lane) => sum + lane.height, 0);
@@ -26,7 +26,7 @@ export function paint(canvas, scene) {
   pen.font = `12px ${style.fontFamily}`;
   pen.textBaseline = 'middle';
   paintGrid(pen, scene, bottom, colour);
-  // A failure among a thousand successes must not be painted over.
+  // Paint failures last, so that they are not hidden by surrounding successes.
   const isFailed = box => box.bar.outcome === 'failed';
   [...boxes.filter(box => !isFailed(box)), ...boxes.filter(isFailed)].forEach(box => paintBar(pen, box, scene, colour));
   paintFailOvers(
@@ -93,7 +93,9 @@ function timeOfDay(time, step) {
       });
 }
 
-/** Colour is not the only sign: a running bar is hollow, a waiting one thin, and a failed one ends in a cross. */
+/**
+ * Paints one bar. Shape shows the state as well as colour: a running bar is hollow, a waiting bar is thin, and a failed bar has a cross.
+ */
 function paintBar(pen, { bar, x, y, width, height }, { colourOf, labelOf }, colour) {
   const inner = width > 4 ? width - 1 : width;
   if (bar.outcome === 'failed' && width < height) {
@@ -126,7 +128,7 @@ function paintBar(pen, { bar, x, y, width, height }, { colourOf, labelOf }, colo
   }
 }
 
-/** As many whole words of a text as fit into a width. */
+/** Truncates text at a word boundary to fit the given width. */
 function fitted(pen, text, width) {
   const all = text.split(' ');
   const beginnings = all.map((_, dropped) => (dropped ? all.slice(0, -dropped).join(' ') + ' …' : text));
@@ -144,7 +146,7 @@ function paintCross(pen, x, y, arm, ink) {
   pen.stroke();
 }
 
-/** An arrow leads from the end of an attempt to the start of the one that took over. */
+/** Draws an arrow from the end of each attempt to the start of the next attempt. */
 function paintFailOvers(pen, boxes, colour) {
   const targets = new Map(boxes.filter(box => box.bar.previous).map(box => [box.bar, box]));
   pen.strokeStyle = pen.fillStyle = colour('--text');

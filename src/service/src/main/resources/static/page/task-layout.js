@@ -8,13 +8,13 @@ const MAX_LANE = 172;
 const LANE_PADDING = 6;
 const MAX_ROW = 20;
 
-/** More attempts than this at once on one machine share their rows, since thinner rows could not be seen. */
+/** Maximum number of rows per lane. Additional concurrent attempts share rows, because thinner rows would be invisible. */
 const MAX_ROWS = 40;
 
-/** The lanes get lower when they would need more than this height together. */
+/** Target height of all lanes together. Lanes shrink to stay within it, down to MIN_LANE. */
 const HEIGHT_GOAL = 400;
 
-/** An attempt of a millisecond stays visible in a range of a day. */
+/** Minimum bar width, so that a one-millisecond attempt is still visible in a one-day range. */
 const MIN_BAR = 2;
 
 const SECOND = 1000;
@@ -34,8 +34,7 @@ const TICK_STEPS = [
 const OUTCOMES = { SUCCEEDED: 'succeeded', CANCELLED: 'stopped', HANDED_BACK: 'stopped', NOT_BEGUN: 'stopped' };
 
 /**
- * One bar for each attempt of a job. The end of a bar that still grows is Infinity. "next" is the bar that took over
- * from this one, and "previous" the reverse.
+ * Returns one bar for each attempt of a job. A running bar's end is Infinity. "next" and "previous" link the bars of consecutive attempts.
  */
 export function attemptBars(job, bids = []) {
   // A busy worker often declines an award, which is neither work nor a failure.
@@ -63,18 +62,18 @@ export function attemptBars(job, bids = []) {
 }
 
 /**
- * Shortens bars, so that a machine has no more of one work type at once than it has slots. An attempt lasts longer than
- * its run, because a worker holds its next jobs while it is busy, and a result travels after its slot is free. The
- * requester does not record when a run begins, so such a bar begins where the one before it ends. Attempts that still
- * wait for a slot, or never got one, are left out.
+ * Shortens bars, so that a machine never shows more concurrent jobs of a work type than it has slots. An attempt lasts longer than its
+ * actual run, because it includes the time that the worker holds the job and the transfer of the result. The requester does not record when
+ * the run starts, so such a bar is assumed to start when the previous one ends. Attempts that are still waiting for a slot, or never got
+ * one, are omitted.
  */
 export function inSlots(bars) {
   const begun = bars.filter(bar => bar.attempt.end !== 'NOT_BEGUN');
-  // The end of a lost attempt does not tell how long it had its slot.
+  // Exclude lost attempts, because their end time does not show how long they occupied a slot.
   const runs = begun.filter(bar => bar.load && (bar.outcome !== 'failed' || bar.attempt.end === 'WORK_FAILED'));
   runs.forEach(bar => (bar.start = Date.parse(bar.attempt.awardedAt)));
   for (const group of Map.groupBy(runs, bar => `${bar.machine} ${bar.job.type}`).values()) {
-    // The load of a busy worker has a slot for each job that it holds, so only one with room has the true number.
+    // A busy worker reports an extra slot for each held job, so prefer the count from a load report that had a free slot.
     const slots =
       group.reduce((most, { load }) => (load.running < load.slots ? Math.max(most, load.slots) : most), 0) ||
       group.reduce((least, { load }) => Math.min(least, load.slots), Infinity);
@@ -94,7 +93,7 @@ export function inSlots(bars) {
   return begun.filter(bar => bar.start < Infinity);
 }
 
-/** The times in which a job waited at its requester: before its first attempt, between two, and after the last. */
+/** Returns bars for the periods in which a job waited at its requester: before, between and after its attempts. */
 export function waitBars(job) {
   const attempts = attemptBars(job);
   const starts = [Date.parse(job.submittedAt), ...attempts.map(bar => bar.end)];
@@ -135,7 +134,7 @@ export function stack(bars, machines, first) {
   );
 }
 
-/** From the first start to the last end. */
+/** Returns the time range from the earliest start to the latest end. */
 export function extent(bars, now) {
   const from = bars.reduce((least, bar) => Math.min(least, bar.start), now);
   return { from, to: bars.reduce((most, bar) => Math.max(most, bar.end === Infinity ? now : bar.end), from + 1) };
@@ -143,7 +142,7 @@ export function extent(bars, now) {
 
 const rowsOf = bars => bars.reduce((most, bar) => Math.max(most, bar.row + 1), 1);
 
-/** Splits bars, which are sorted by their start, wherever none of them runs. */
+/** Splits bars, which must be sorted by start time, into clusters of overlapping bars. */
 function clusters(bars) {
   const all = [];
   let end = -Infinity;
@@ -158,8 +157,8 @@ function clusters(bars) {
 }
 
 /**
- * The lanes with their top and height, and with a box for each bar that is in the range. As in a calendar, only bars that
- * overlap share the height of their lane, so one burst does not make all bars thin.
+ * Computes each lane's top and height, and a box for each bar in the range. As in a calendar, only overlapping bars share the lane's
+ * height, so one burst does not make all bars thin.
  */
 export function place(lanes, { from, to }, width, now) {
   const x = time => Math.min(Math.max((time - from) / (to - from), 0), 1) * (width - MIN_BAR);
@@ -184,7 +183,7 @@ export function place(lanes, { from, to }, width, now) {
   });
 }
 
-/** The box that is nearest to a point, if one is within reach. */
+/** Returns the box nearest to a point, if it is at most "reach" pixels away. */
 export function nearest(boxes, x, y, reach = Infinity) {
   let best;
   let least = reach;
@@ -197,7 +196,7 @@ export function nearest(boxes, x, y, reach = Infinity) {
   return best;
 }
 
-/** At most so many round times in a range, counted from an origin, and the step between them. */
+/** Returns up to about "most" axis ticks at round offsets from "origin", and the step between them. */
 export function ticks({ from, to }, most, origin) {
   const least = (to - from) / Math.max(1, most);
   const step = TICK_STEPS.find(one => one >= least) ?? Math.ceil(least / TICK_STEPS.at(-1)) * TICK_STEPS.at(-1);

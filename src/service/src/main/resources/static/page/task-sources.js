@@ -1,4 +1,4 @@
-// Reads the jobs that a task stream shows and keeps them up to date: the recent jobs, or the children of one.
+// Data sources for the timeline: loads and refreshes either the recent jobs or the children of one job.
 
 import { get, now } from './api.js';
 import { h, render } from './dom.js';
@@ -15,14 +15,14 @@ const MAX_JOBS = 10000;
 const PAGE_FIRST = 100;
 const PAGE_FURTHER = 1000;
 const MAX_PARENTS = 20;
-const CHILDREN_PAUSE = 2000;
-const DRAW_PAUSE = 250;
+const CHILDREN_INTERVAL = 2000;
+const DRAW_INTERVAL = 250;
 const MINUTE = 60000;
 
-/** A pause of this length, in which no job ran, separates the latest activity from what came before. */
+/** An idle gap longer than this separates the "latest activity" period from earlier jobs. */
 const IDLE = 2 * MINUTE;
 
-/** In minutes; the empty one is the latest activity. */
+/** Selectable periods in minutes. The empty value selects the latest activity. */
 const PERIODS = [
   ['', 'latest activity'],
   ['1', 'last minute'],
@@ -31,7 +31,7 @@ const PERIODS = [
   ['1440', 'last 24 hours'],
 ];
 
-/** The jobs of one list of the API, as bars. It holds the newest MAX_JOBS of those that were read. */
+/** Caches the timeline bars of the jobs that match a filter. Retains the newest MAX_JOBS jobs. */
 class JobList {
   #filter;
   #signal;
@@ -58,13 +58,13 @@ class JobList {
     return [...this.#jobs.values()].flatMap(one => one.asParent ?? []);
   }
 
-  /** Keeps only what a task stream needs of a job. Answers overtake each other, so a job that is over stays so. */
+  /** Stores the fields that the timeline needs. Responses can arrive out of order, so updates to a finished job are ignored. */
   put({ id, type, labels, status, finishedAt, attempts, bids, children, part }) {
     if (!this.#jobs.get(id)?.isOver) {
       const job = { id, type, labels, finishedAt, status, attempts, children, part, parent: this.#filter.parent };
       this.#jobs.set(id, { isOver: !isOpen({ status }), bars: attemptBars(job, bids), asParent: children && job });
     }
-    // Sorting is too slow for each new job.
+    // Evict in batches, because sorting on every insert would be too slow.
     if (this.#jobs.size > MAX_JOBS + PAGE_FURTHER) {
       [...this.#jobs.keys()]
         .sort()
@@ -73,7 +73,7 @@ class JobList {
     }
   }
 
-  /** Reads the first page. Later calls read back to the oldest job that may have changed; ids grow with time. */
+  /** Loads the first page. Later calls page back to the oldest job that may have changed, relying on ids being ordered by time. */
   async readNewest() {
     const ids = [...this.#jobs.keys()].sort();
     const until = ids.find(id => !this.#jobs.get(id).isOver) ?? ids.at(-1);
@@ -86,7 +86,7 @@ class JobList {
     // An open job may have been submitted long before the range.
     await this.include({ status: 'RUNNING' });
     await this.include({ retrying: true });
-    // An open job that the list no longer has has ended and was deleted. Its bar must not grow for ever.
+    // An unfinished job that was not returned again has finished and been deleted. Drop it, or its bar would grow forever.
     open.filter(([id, one]) => this.#jobs.get(id) === one).forEach(([id]) => this.#jobs.delete(id));
     this.#cursor = this.#isRead ? this.#cursor : page.nextCursor;
     this.#isRead = true;
@@ -97,7 +97,7 @@ class JobList {
     (await get('jobs', { parent: this.#filter.parent, ...filter, limit: PAGE_FURTHER }, this.#signal)).items.forEach(job => this.put(job));
   }
 
-  /** Reads older pages while there is room and "wants" is true for the time at which the last job read was submitted. */
+  /** Loads older pages until MAX_JOBS is reached, or "wants" returns false for the submission time of the oldest loaded job. */
   async readOlder(wants, progress) {
     while (this.#cursor && this.size < MAX_JOBS && wants(this.#oldest)) {
       this.#cursor = (await this.#read(PAGE_FURTHER, this.#cursor)).nextCursor;
@@ -113,7 +113,7 @@ class JobList {
   }
 }
 
-/** The start of the latest run of bars that no long pause interrupts. */
+/** Returns the start of the most recent sequence of bars that has no gap longer than IDLE. */
 function startOfLatestActivity(bars) {
   let start = now();
   let end = -Infinity;
@@ -124,7 +124,7 @@ function startOfLatestActivity(bars) {
   return start;
 }
 
-/** Runs an action that may take long, never twice at once. A call meanwhile makes it run once more. */
+/** Wraps an async action so that it never runs concurrently. Calls during a run are coalesced into one further run. */
 function serial(action) {
   let isRunning = false;
   let isWanted = false;
@@ -132,14 +132,14 @@ function serial(action) {
     isWanted = true;
     while (isWanted && !isRunning) {
       [isRunning, isWanted] = [true, false];
-      // The web UI says when the peer does not answer, and the next call reads what was missed.
+      // Ignore errors. The offline banner reports an unreachable peer, and the next call catches up.
       await action().catch(() => {});
       isRunning = false;
     }
   };
 }
 
-/** Shows the recent jobs of this peer in an element, which stays empty until one of them has begun. */
+/** Shows a timeline of this peer's recent jobs. The element stays hidden until a job has started. */
 export function showRecentWork(element, period, signal) {
   const jobs = new JobList({}, signal);
   const parents = new Map();
@@ -152,7 +152,7 @@ export function showRecentWork(element, period, signal) {
     targetOf: job => parents.get(job.parent)?.target || targetOf(job),
   });
   const note = h('p', { class: 'hint' });
-  // A child that a retry has kept is in the lists of both parents.
+  // Deduplicate by key, because a child that is reused by a retry is listed under both parents.
   const allBars = () => [
     ...new Map([jobs, ...[...parents.values()].map(one => one.children)].flatMap(list => list.bars).map(bar => [bar.key, bar])).values(),
   ];
@@ -165,9 +165,9 @@ export function showRecentWork(element, period, signal) {
         bars,
         network.machines.filter(one => one.load),
       );
-      render(note, jobs.size >= MAX_JOBS && `The timeline has only the latest ${count(MAX_JOBS)} jobs.`);
+      render(note, jobs.size >= MAX_JOBS && `The timeline shows only the latest ${count(MAX_JOBS)} jobs.`);
     },
-    DRAW_PAUSE,
+    DRAW_INTERVAL,
     signal,
   );
   const isInRange = time => time > (Number(period) > 0 ? from() : startOfLatestActivity(allBars())) - IDLE;
@@ -182,7 +182,7 @@ export function showRecentWork(element, period, signal) {
     for (const parent of latest.filter(one => !parents.get(one.id)?.isOver)) {
       if (!parent.finishedAt || isInRange(Date.parse(parent.finishedAt)) || !allBars().length) {
         const children = parents.get(parent.id)?.children ?? new JobList({ parent: parent.id }, signal);
-        // A parent without attempts, such as a batch, has no bar of its own, so those of its children lead to it.
+        // A parent without attempts, such as a batch, has no bar, so its children's bars link to it.
         parents.set(parent.id, { children, target: !parent.attempts.length && targetOf(parent) });
         await children.readNewest();
         await children.readOlder(time => allBars().length < MAX_JOBS && isInRange(time), draw);
@@ -214,7 +214,7 @@ export function showRecentWork(element, period, signal) {
   );
   updates.addEventListener('reload', readJobs, { signal });
   network.addEventListener('change', draw, { signal });
-  every(CHILDREN_PAUSE, signal, readChildren);
+  every(CHILDREN_INTERVAL, signal, readChildren);
   readJobs().then(readChildren);
 }
 
@@ -231,7 +231,7 @@ function periodChoice(period, choose) {
   );
 }
 
-/** Shows the children of a job in an element. The stream of all jobs leaves children out, so they are polled. */
+/** Shows a timeline of a job's children. They are polled, because the job event stream does not report them. */
 export function showChildTimeline(element, parent, isParentOpen, signal) {
   let children = new JobList({ parent }, signal);
   const stream = new TaskStream(signal, {
@@ -244,23 +244,23 @@ export function showChildTimeline(element, parent, isParentOpen, signal) {
     const bars = inSlots(children.bars);
     element.hidden = !bars.length;
     stream.show(bars);
-    render(note, children.size >= MAX_JOBS && `The timeline has only the latest ${count(MAX_JOBS)} children.`);
+    render(note, children.size >= MAX_JOBS && `The timeline shows only the latest ${count(MAX_JOBS)} children.`);
   };
   const read = serial(async () => {
     if (isComplete) {
       return;
     }
     const isLast = !isParentOpen();
-    // Children end in any order, so polling can miss an older one. The last round reads them all again.
+    // Children finish in any order, so polling can miss an older one. Reload them all once the parent has finished.
     children = isLast ? new JobList({ parent }, signal) : children;
     await children.readNewest();
     draw();
     await children.readOlder(() => true, draw);
     isComplete = isLast;
-    await new Promise(resolve => setTimeout(resolve, CHILDREN_PAUSE / 2));
+    await new Promise(resolve => setTimeout(resolve, CHILDREN_INTERVAL / 2));
   });
   element.hidden = true;
   element.append(stream.element, note);
-  every(CHILDREN_PAUSE / 2, signal, read);
+  every(CHILDREN_INTERVAL / 2, signal, read);
   read();
 }

@@ -1,5 +1,5 @@
-// A timeline with one lane for each machine, after the task stream of Dask's dashboard: which machine did what, when,
-// and what failed over. This module has the element and its controls; task-layout.js and task-canvas.js draw it.
+// A timeline with one lane per machine, modelled on the task stream of Dask's dashboard. It shows which machine ran which job when, and the
+// fail-overs. This module contains the element and its controls; task-layout.js and task-canvas.js draw it.
 
 import { now } from './api.js';
 import { announce, h, render } from './dom.js';
@@ -10,7 +10,7 @@ import { link } from './router.js';
 import { paint } from './task-canvas.js';
 import { extent, nearest, place, stack } from './task-layout.js';
 
-const FRAME_PAUSE = matchMedia('(prefers-reduced-motion)').matches ? 1000 : 200;
+const FRAME_INTERVAL = matchMedia('(prefers-reduced-motion)').matches ? 1000 : 200;
 const MIN_RANGE = 10;
 const MAX_LEGEND = 20;
 const MIN_DRAG = 8;
@@ -46,10 +46,10 @@ export class TaskStream {
   #brush = null;
 
   /**
-   * @param options "range" gives the range to show for the bars and the present time; without it, all bars are shown on
-   *   an axis that counts from their start. "isByType" colours by work type instead of by outcome. "isOneJob" leaves
-   *   out what the page of a job says anyway. "targetOf" gives the name and the path of the view that a job leads to.
-   *   "labelOf" may give a shorter text for its bars.
+   * @param options "range" returns the time range to show, given the bars and the current time. Without it, all bars are shown on an axis
+   *   relative to their start. "isByType" colours by work type instead of by outcome. "isOneJob" hides information that the job page
+   *   already shows. "targetOf" returns the name and path of the view that a job links to. "labelOf" optionally returns a shorter label for
+   *   a job's bars.
    */
   constructor(signal, options = {}) {
     this.#options = {
@@ -80,7 +80,7 @@ export class TaskStream {
     sizes.observe(this.#canvas.parentElement);
     signal.addEventListener('abort', () => sizes.disconnect());
     DARK.addEventListener('change', this.#redraw, { signal });
-    every(FRAME_PAUSE, signal, () => this.#isMoving() && this.#draw());
+    every(FRAME_INTERVAL, signal, () => this.#isMoving() && this.#draw());
   }
 
   /** Shows these bars. The machines get a lane even without a bar, and the peer "first" gets the top one. */
@@ -91,7 +91,7 @@ export class TaskStream {
     this.#draw();
   }
 
-  /** Ends the zoom. */
+  /** Resets the zoom. */
   showAll() {
     this.#zoomTo(null);
   }
@@ -105,7 +105,7 @@ export class TaskStream {
   }
 
   #isMoving() {
-    return this.#range().to >= now() - FRAME_PAUSE;
+    return this.#range().to >= now() - FRAME_INTERVAL;
   }
 
   #boxes() {
@@ -115,7 +115,7 @@ export class TaskStream {
   #draw() {
     const width = this.#canvas.parentElement.clientWidth;
     if (!width) {
-      return; // The element is not shown yet. The observer of its size calls again.
+      return; // Not visible yet. The ResizeObserver will trigger a redraw.
     }
     const range = this.#range();
     const { isClock, isByType } = this.#options;
@@ -136,7 +136,7 @@ export class TaskStream {
       this.#details,
       this.#selected
         ? this.#describe(this.#selected)
-        : h('span', { class: 'quiet' }, bars.length ? HINT : 'No machine worked on a job of this peer in this time.'),
+        : h('span', { class: 'quiet' }, bars.length ? HINT : 'No jobs from this peer ran in this period.'),
     );
     paint(this.#canvas, {
       lanes: this.#placed,
@@ -156,12 +156,12 @@ export class TaskStream {
     return this.#options.isByType && (outcome === 'succeeded' || outcome === 'running') ? typeColour(type) : OUTCOME_COLOURS[outcome];
   }
 
-  /** The only job that has arrows, since those of all jobs would hide the bars. */
+  /** Returns the job whose fail-over arrows are drawn. Arrows for all jobs would hide the bars. */
   #traced() {
     return (this.#options.isOneJob ? this.#bars[0] : this.#selected)?.job;
   }
 
-  /** Names only what is in the picture. */
+  /** Builds the legend from the visible bars only. */
   #legendOf(bars) {
     const entry = (text, shape, colour) =>
       h('li', { 'data-shape': shape, style: { '--tone': colour.startsWith('--') ? `var(${colour})` : colour } }, text);
@@ -221,7 +221,7 @@ export class TaskStream {
     this.#zoomTo({ from: middle - (factor * (to - from)) / 2, to: middle + (factor * (to - from)) / 2 });
   }
 
-  /** The button disappears, so the focus needs another place. */
+  /** Resets the zoom, and moves the focus to the canvas because the clicked button disappears. */
   #resetFromButton() {
     this.#canvas.focus({ preventScroll: true });
     this.showAll();
@@ -247,7 +247,7 @@ export class TaskStream {
     }
   }
 
-  /** The lanes that have bars in the range, and the place of the selected bar among them; -1 if it is not there. */
+  /** Returns the lanes with visible bars, and the selected bar's lane and index. "lane" is -1 if no visible bar is selected. */
   #position() {
     const lanes = this.#placed.map(lane => lane.boxes).filter(boxes => boxes.length);
     const isSelected = box => box.bar === this.#selected;
@@ -288,7 +288,9 @@ export class TaskStream {
     this.#select(box);
   }
 
-  /** A drag zooms, and a click opens. A finger cannot point, so its tap selects, and the details have the link. */
+  /**
+   * A drag zooms, and a click opens the job. Touch screens have no hover, so a tap only selects the bar, whose details contain the link.
+   */
   #onRelease(event) {
     if (!this.#brush) {
       return;
@@ -309,7 +311,7 @@ export class TaskStream {
   }
 }
 
-/** Hue and lightness come from the name, so a type has the same colour at each visit. Hues run from green to violet, far from the red of failures. */
+/** Derives a stable colour from the type name. Hues range from green to violet, to avoid the red that marks failures. */
 const typeColour = type => `oklch(${(DARK.matches ? 64 : 38) + (hash(type) % 3) * 10}% 0.13 ${145 + (hash(type) % 150)})`;
 
 const endOf = bar => (bar.attempt?.end && bar.attempt.end !== 'SUCCEEDED' ? words(bar.attempt.end) : bar.outcome);

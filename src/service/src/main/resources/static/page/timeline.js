@@ -9,8 +9,8 @@ const END_TEXT = {
   DIAL_FAILED: 'could not be reached',
   DECLINED: 'declined',
   CONNECTION_LOST: 'was lost: the connection broke',
-  HEARTBEATS_MISSED: 'was lost: no heartbeat came',
-  WORK_FAILED: 'failed at the work',
+  HEARTBEATS_MISSED: 'was lost: its heartbeats stopped',
+  WORK_FAILED: 'ran the job and failed',
   INVALID_RESULT: 'sent a result that cannot be used',
   TIMED_OUT: 'took too long',
   HANDED_BACK: 'handed the job back, because it is stopping',
@@ -23,16 +23,16 @@ const VERDICT_TEXT = {
   CHOSEN: 'chosen',
   FAILED: 'chosen, failed',
   OUTBID: 'outbid',
-  NO_SLOT_RESERVED: 'had room, reserved no slot',
+  NO_SLOT_RESERVED: 'had capacity, but reserved no slot',
   BUSY: 'all slots taken',
   EXCLUDED: 'not eligible',
 };
 
 const CHOICE_TEXT = {
   PREFERRED: 'Chosen because the job prefers this machine.',
-  ONLY_AVAILABLE: 'Chosen as the only eligible machine that was known to have room at that moment.',
+  ONLY_AVAILABLE: 'Chosen as the only eligible machine that was known to have a free slot at that time.',
   SOONEST: 'Chosen because it was expected to be done first, allowing for any soft requirements.',
-  LEAST_LOADED: 'Chosen among equally fast machines, of which none was less busy.',
+  LEAST_LOADED: 'Chosen among equally fast machines because it was one of the least busy.',
   LEAST_WORK: 'Chosen because it had done the least work.',
   SHORTEST_QUEUE: 'Chosen among busy machines, because it was expected to be done first.',
 };
@@ -40,7 +40,7 @@ const CHOICE_TEXT = {
 /** These events are shown as part of their attempt. */
 const OF_ATTEMPTS = ['ATTEMPT_STARTED', 'PAYLOAD_SENT', 'PROGRESS_REPORTED', 'ATTEMPT_ENDED'];
 
-/** The events as steps, the oldest first. Answers that follow each other are one step, and so is all that an attempt reports. */
+/** Converts events to history steps, oldest first. Consecutive bids and refusals form one step, as do all events of one attempt. */
 export function steps(job, received) {
   const all = received.filter(Boolean);
   const events = chronological(all.filter(event => !OF_ATTEMPTS.includes(event.kind)).map(event => withShownTime(job, event)));
@@ -74,7 +74,7 @@ export function steps(job, received) {
     } else if (event.kind === 'CONTACT_CHANGED') {
       shown.push(step(job, event, [machine(event.worker, event.workerName), ' ', contactText(event.contact, event.heardAt)]));
     } else if (event.kind === 'FANNED_OUT') {
-      shown.push(step(job, event, 'Began to wait for its children'));
+      shown.push(step(job, event, 'Started waiting for its children'));
     } else if (event.kind === 'RESULT_ACKNOWLEDGED') {
       shown.push(step(job, event, ['Result acknowledged to ', machine(event.worker, event.workerName)]));
     } else if (event.kind === 'OUTCOME_BROADCAST') {
@@ -88,7 +88,7 @@ export function steps(job, received) {
 
 const PROTOCOL = ['offer', 'bids', 'dial', 'send', 'fail over', 'broadcast'];
 
-/** The six steps of the protocol, which explain the numbers in the history. Those that the job has not taken are grey. */
+/** The legend for the step numbers in the history. Protocol steps that the job did not go through are grey. */
 export function protocol(events) {
   return h(
     'ol',
@@ -106,13 +106,13 @@ export function protocol(events) {
   );
 }
 
-/** The step of an attempt that is over tells how it has ended, so it has the time of that end. */
+/** Uses the end time for a finished attempt, because its step describes how the attempt ended. */
 function withShownTime(job, event) {
   const end = event.kind === 'AWARDED' && job.attempts?.find(one => one.award === event.award)?.endedAt;
   return end ? { ...event, at: end } : event;
 }
 
-/** Offers and answers arrive with the award that considered them. This moves them back to their time, but behind the submission. */
+/** Offers, bids and refusals are delivered with the award that considered them. Sorts them by time, but never before the submission. */
 function chronological(events) {
   const ordered = [];
   for (const event of events) {
@@ -123,7 +123,7 @@ function chronological(events) {
   return ordered;
 }
 
-/** The first step has the time of day, the others their distance from it. An offer or a bid may be older than the job. */
+/** Renders one step. The submission shows the time of day, and other steps their offset from it. An offer or bid can precede the job. */
 function step(job, event, title, { tone, body, numbers = event.step } = {}) {
   const after = Date.parse(event.at) - Date.parse(job.submittedAt);
   const time = event.kind === 'SUBMITTED' ? clock(event.at) : `${after < 0 ? '\u2212' : '+'}${span(Math.abs(after))}`;
@@ -140,7 +140,7 @@ function step(job, event, title, { tone, body, numbers = event.step } = {}) {
 function offer(job, event) {
   const to = event.recipients ? ` to ${plural(event.recipients, 'machine')}` : '';
   return event.earlier
-    ? step(job, event, `An earlier offer${to} had won a slot`, {
+    ? step(job, event, `An earlier offer${to} had reserved a slot`, {
         body: h('p', { class: 'quiet' }, 'The job could take that slot without a new offer.'),
       })
     : step(job, event, `Offered${to}`);
@@ -171,7 +171,7 @@ function answers(job, all) {
           { class: !event.slots && 'refused' },
           machine(event.worker, event.workerName),
           said(event),
-          event.earlier && ' (before this job came)',
+          event.earlier && ' (before this job was submitted)',
         ),
       ),
     ),
@@ -227,15 +227,15 @@ function considered(bids) {
   );
 }
 
-/** The attempt of a parent only makes its children, so its success says nothing about the job. */
+/** Returns an attempt's colour. A parent's attempt only creates the children, so its success is shown as neutral. */
 export const attemptTone = ({ end }, job) => (!end ? 'now' : end !== 'SUCCEEDED' ? 'bad' : job.children ? null : 'good');
 
 const contactText = (contact, since) =>
   ({
     SILENT: since && `has been silent since ${clock(since)}`,
     LOST: since && `was lost, and has been silent since ${clock(since)}`,
-    RESULT_WAITING: 'keeps the result until the requester has room for it',
-  })[contact] ?? 'works on it';
+    RESULT_WAITING: 'holds the result until the requester has capacity for it',
+  })[contact] ?? 'is working on it';
 
 export const attemptTitle = ({ worker, workerName, startedAt, end, contact, silentSince }, job) => [
   machine(worker, workerName),

@@ -1,23 +1,22 @@
-// The event stream of all jobs. Views listen for "job", with the job as detail, and for "reload", after which they read
-// again what they show.
-// The stream is closed while the page is hidden: browsers open only few connections to a peer.
+// The event stream of all jobs. Views listen for "job" events, whose detail is the job, and for "reload" events, on which they reload their
+// data. The stream is closed while the page is hidden, because browsers limit the number of connections per host.
 
 import { follow, get } from './api.js';
 
 const RETRY_FIRST = 1000;
 const MAX_RETRY = 10000;
-const PROBE_PAUSE = 3000;
+const PROBE_INTERVAL = 3000;
 const PROBE_LIMIT = 5000;
 
 class Updates extends EventTarget {
-  /** Whether the peer answers. "online" and "offline" announce a change. */
+  /** Whether the peer is responding. Changes are dispatched as "online" and "offline" events. */
   isOnline = true;
   #source = null;
   #timer = 0;
-  #pause = RETRY_FIRST;
+  #backoff = RETRY_FIRST;
   #isStarted = false;
 
-  /** Opens the stream, and opens it again whenever it breaks, until the login has ended. */
+  /** Opens the stream, and reconnects whenever it fails, until the session expires. */
   start() {
     if (this.#isStarted) {
       this.#open();
@@ -40,35 +39,35 @@ class Updates extends EventTarget {
     this.#source = source;
     follow('jobs/events', source.signal, (name, data) => {
       if (name === 'reload') {
-        this.#pause = RETRY_FIRST;
+        this.#backoff = RETRY_FIRST;
         this.#setOnline(true);
       }
-      this.#tell(name, data);
+      this.#emit(name, data);
     }).then(() => {
       if (!source.signal.aborted) {
         this.#close();
-        this.#timer = setTimeout(() => this.#check(), this.#pause);
-        this.#pause = Math.min(this.#pause * 2, MAX_RETRY);
+        this.#timer = setTimeout(() => this.#check(), this.#backoff);
+        this.#backoff = Math.min(this.#backoff * 2, MAX_RETRY);
       }
     });
   }
 
-  /** A broken stream does not say why: the peer may be gone, or the login may have ended. */
+  /** Reconnects after a stream failure, unless a probe shows that the session has expired. */
   async #check() {
     if ((await this.#probe()) !== 401) {
       this.#open();
     }
   }
 
-  /** A peer that is frozen, asleep or cut off breaks no connection: its stream only seems quiet. */
+  /** Probes the peer periodically. If it is frozen, asleep or partitioned, the connection stays open and the stream merely appears idle. */
   async #watch() {
     if (this.#source) {
       await this.#probe();
     }
-    setTimeout(() => this.#watch(), PROBE_PAUSE);
+    setTimeout(() => this.#watch(), PROBE_INTERVAL);
   }
 
-  /** Finds out whether the peer answers, and gives the status of the answer. */
+  /** Checks whether the peer responds, updates "isOnline", and returns the HTTP status. */
   async #probe() {
     const status = await get('session', {}, AbortSignal.timeout(PROBE_LIMIT)).then(
       () => 200,
@@ -81,7 +80,7 @@ class Updates extends EventTarget {
   #setOnline(isOnline) {
     if (isOnline !== this.isOnline) {
       this.isOnline = isOnline;
-      this.#tell(isOnline ? 'online' : 'offline');
+      this.#emit(isOnline ? 'online' : 'offline');
     }
   }
 
@@ -91,15 +90,15 @@ class Updates extends EventTarget {
     this.#source = null;
   }
 
-  #tell(name, detail) {
+  #emit(name, detail) {
     this.dispatchEvent(new CustomEvent(name, { detail }));
   }
 }
 
 export const updates = new Updates();
 
-/** Runs an action, and again when it is called again meanwhile, with a pause between the runs. */
-export function paced(action, pause, signal) {
+/** Throttles an action. The returned function schedules it to run at most once per "interval" milliseconds. */
+export function paced(action, interval, signal) {
   let timer = 0;
   let last = -Infinity;
   const run = () => {
@@ -111,13 +110,13 @@ export function paced(action, pause, signal) {
   };
   return () => {
     if (!timer) {
-      timer = setTimeout(run, Math.max(0, last + pause - performance.now()));
+      timer = setTimeout(run, Math.max(0, last + interval - performance.now()));
     }
   };
 }
 
-/** Runs an action again and again until the signal ends it; not while the page is hidden or the peer is gone. */
-export function every(pause, signal, action) {
-  const timer = setInterval(() => document.hidden || !updates.isOnline || action(), pause);
+/** Runs an action periodically until the signal is aborted. Runs are skipped while the page is hidden or the peer is offline. */
+export function every(interval, signal, action) {
+  const timer = setInterval(() => document.hidden || !updates.isOnline || action(), interval);
   signal.addEventListener('abort', () => clearInterval(timer));
 }

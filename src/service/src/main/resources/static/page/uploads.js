@@ -1,5 +1,5 @@
-// The files of a new job, in a map by their places in the payload, which are JSON pointers. Each is either a File that
-// the user has chosen, or a file of an earlier job, which has a "digest" and is not sent again.
+// The files of a new job, in a map keyed by their JSON pointer in the payload. Each value is either a File chosen by the user, or a file of
+// an earlier job, which has a "digest" and is not uploaded again.
 
 import { uniqueKey } from './api.js';
 import { h, render } from './dom.js';
@@ -21,7 +21,7 @@ export const fileNames = files =>
     .map(file => `${file.name} (${file.gone ? 'no longer stored' : bytes(file.size)})`)
     .join(', ') + (files.length > MAX_NAMED ? ` and ${files.length - MAX_NAMED} more` : '');
 
-/** An input that keeps its file or list in the map, what reads its JSON (undefined without a file), and a line that names the files. */
+/** Returns a file input that stores its files in the map, a function that reads its JSON (undefined if empty), and a file name list. */
 export function fileControl(id, files, place, isList, isRequired) {
   const places = () => [...files.keys()].filter(one => one === place || one.startsWith(place + '/'));
   const input = h('input', { id, type: 'file', multiple: isList, onchange: change });
@@ -52,17 +52,17 @@ export function fileControl(id, files, place, isList, isRequired) {
   return [input, () => (places().length ? JSON.stringify(isList ? places().map(() => null) : null) : undefined), note];
 }
 
-/** The entries of the map for which the JSON still has a null. */
+/** Returns the map entries whose null placeholder is still present in the JSON. */
 export function filesIn(json, files) {
   const value = JSON.parse(json);
   return [...files].filter(([place]) => stepsOf(place).reduce((inner, step) => inner?.[step], value) === null);
 }
 
 /**
- * JSON and its files as multipart/form-data. FormData cannot refer to a file by its digest. The blob only points to
- * the chosen files, so they are not read into memory.
+ * Encodes JSON and its files as multipart/form-data. FormData is not used because it cannot reference a file by digest. The blob only
+ * points to the chosen files, so they are not read into memory.
  *
- * @param isPlain whether each member is a field of its own, as curl sends them, instead of all being in the part "$"
+ * @param isPlain whether each member is sent as a separate field, as curl does, instead of as JSON in the part "$"
  */
 export function multipart(json, entries, isPlain) {
   const boundary = uniqueKey();

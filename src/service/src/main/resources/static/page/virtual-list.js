@@ -1,9 +1,8 @@
-// A long list of links, of which only those in view are in the document. One row is in the tab order; the arrow keys
-// go to the others.
+// A virtualized list of links: only the visible rows are in the DOM. One row is in the tab order, and the arrow keys move between rows.
 
 import { h, render } from './dom.js';
 
-const BEYOND = 12;
+const OVERSCAN = 12;
 
 export class VirtualList {
   #items = [];
@@ -13,8 +12,8 @@ export class VirtualList {
   #frame = 0;
 
   /**
-   * @param label says what is listed
-   * @param row makes the link of an item, which has an id; or a check box and the link
+   * @param label the list's accessible name
+   * @param row renders an item, which must have an id, as a link or as a checkbox and a link
    * @param reachedEnd is called when the last rows come into view
    */
   constructor(label, row, reachedEnd, signal) {
@@ -41,7 +40,7 @@ export class VirtualList {
     this.draw();
   }
 
-  /** Draws with the next frame, however often it is called before. */
+  /** Schedules a redraw for the next animation frame. Repeated calls are coalesced. */
   draw() {
     this.#frame ||= requestAnimationFrame(() => {
       this.#frame = 0;
@@ -52,8 +51,8 @@ export class VirtualList {
   drawNow() {
     const height = this.#height();
     const top = this.element.getBoundingClientRect().top;
-    const first = Math.max(0, Math.floor(-top / height) - BEYOND);
-    const last = Math.min(this.#items.length, Math.ceil((innerHeight - top) / height) + BEYOND);
+    const first = Math.max(0, Math.floor(-top / height) - OVERSCAN);
+    const last = Math.min(this.#items.length, Math.ceil((innerHeight - top) / height) + OVERSCAN);
     const places = new Set();
     for (let place = first; place < last; place++) {
       places.add(place);
@@ -88,7 +87,7 @@ export class VirtualList {
     );
   }
 
-  /** Phones have higher rows. */
+  /** Reads the row height from CSS, because rows are taller on phones. */
   #height() {
     return parseFloat(getComputedStyle(this.element).getPropertyValue('--row')) || 40;
   }

@@ -11,8 +11,8 @@ import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Replaces the types of a worker or a pool. */
-@Command(name = "allow", description = "Set the work types that a machine or a pool may do.")
+/** Replaces the work types that a worker or a pool is allowed to run. */
+@Command(name = "allow", description = "Set the work types that a machine or a pool may run.")
 final class AllowCommand extends PeerCommand {
   @Parameters(
       index = "0",
@@ -20,15 +20,19 @@ final class AllowCommand extends PeerCommand {
       description = "The name or id of a member or a pool.")
   String machine = "";
 
-  @Parameters(index = "1..*", paramLabel = "TYPE", description = "All its types from now on.")
+  @Parameters(
+      index = "1..*",
+      paramLabel = "TYPE",
+      description = "The complete list of allowed types.")
   List<String> types = new ArrayList<>();
 
-  @Option(names = "--member", description = "Give the machine all rights in place of types.")
+  @Option(names = "--member", description = "Grant full rights instead of specific types.")
   boolean member;
 
   @Option(
       names = "--children",
-      description = "Let it split jobs, and so send any payload to other machines of these types.")
+      description =
+          "Allow it to split jobs, which lets it send any payload to other workers of these types.")
   boolean children;
 
   AllowCommand(Terminal terminal, PeerClient peer) {
@@ -38,7 +42,7 @@ final class AllowCommand extends PeerCommand {
   @Override
   public Integer call() throws IOException {
     if (types.isEmpty() != member) {
-      terminal.note("Give either the types or --member.");
+      terminal.note("Specify either the types or --member.");
       return ExitCode.USAGE;
     }
     peer.call(
@@ -46,7 +50,7 @@ final class AllowCommand extends PeerCommand {
         Members.withRights("PUT", types, null, children));
     terminal.print(
         machine
-            + (member ? " is a full member." : " may do only " + String.join(", ", types) + "."));
+            + (member ? " is a full member." : " may run only " + String.join(", ", types) + "."));
     if (!member) {
       terminal.note(InviteCommand.describeChildren(children));
     }

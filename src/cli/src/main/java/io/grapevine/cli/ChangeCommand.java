@@ -17,8 +17,8 @@ import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The commands that change jobs, by their ids or by a filter. They continue after a job that is
- * refused, and then exit with 1.
+ * Base class of the commands that modify jobs, selected by id or by a filter. If the peer rejects
+ * the change for one job, the command continues with the others and then exits with 1.
  */
 abstract class ChangeCommand extends PeerCommand {
   private final String action;
@@ -27,7 +27,7 @@ abstract class ChangeCommand extends PeerCommand {
 
   @Mixin JobFilterOptions filter = new JobFilterOptions();
 
-  @Parameters(paramLabel = "ID", description = "The jobs, unless a filter selects them.")
+  @Parameters(paramLabel = "ID", description = "The job ids. Omit them to use a filter.")
   List<JobId> ids = new ArrayList<>();
 
   ChangeCommand(Terminal terminal, PeerClient peer, String action) {
@@ -35,7 +35,7 @@ abstract class ChangeCommand extends PeerCommand {
     this.action = action;
   }
 
-  /** The options that the change gives to each job. */
+  /** The job options to override on each job. */
   List<String> options() {
     return List.of();
   }
@@ -44,11 +44,11 @@ abstract class ChangeCommand extends PeerCommand {
   public Integer call() throws IOException {
     List<String> query = filter.parameters();
     if (ids.isEmpty() == query.isEmpty()) {
-      terminal.note("Give either the ids of jobs or a filter, such as --type TYPE.");
+      terminal.note("Specify either job ids or a filter, such as --type TYPE.");
       return ExitCode.USAGE;
     }
     if (ids.isEmpty() && !options().isEmpty()) {
-      terminal.note("A filter cannot be combined with --option. Give the ids of the jobs.");
+      terminal.note("A filter cannot be combined with --option. Specify job ids instead.");
       return ExitCode.USAGE;
     }
     String changes = options().isEmpty() ? "" : "?" + PeerClient.query(options());
@@ -56,7 +56,7 @@ abstract class ChangeCommand extends PeerCommand {
       peer.forEachPage("POST", "/jobs/" + action + "?" + String.join("&", query), this::report);
       if (!hasChanged && !hasFailed) {
         terminal.note(
-            "The filter matches no job to %s. Filters do not match children, so to %<s those, %<s their parent."
+            "The filter matches no job to %s. Filters do not match child jobs. To %<s a child, %<s its parent."
                 .formatted(action));
       }
     }

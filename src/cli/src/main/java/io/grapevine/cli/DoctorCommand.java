@@ -9,8 +9,8 @@ import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Option;
 import tools.jackson.databind.JsonNode;
 
-/** Prints the findings of the peer's checks, and fails if one is an error or a warning. */
-@Command(name = "doctor", description = "Find out what is wrong with the peer, and what to do.")
+/** Prints the results of the peer's diagnostic checks, and fails on any error or warning. */
+@Command(name = "doctor", description = "Diagnose problems with the peer, and suggest fixes.")
 final class DoctorCommand extends PeerCommand {
   @Option(names = "--json", description = "Print a JSON array.")
   boolean json;

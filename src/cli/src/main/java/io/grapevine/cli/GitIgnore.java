@@ -7,11 +7,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
-/** Keeps the keys and the store of a peer out of the git repository in which it is started. */
+/** Prevents a peer's keys and store from being committed when it runs inside a git repository. */
 final class GitIgnore {
-  /**
-   * The files are named one by one, because the project may have a folder {@code data} of its own.
-   */
+  /** Lists the files individually, because the project may have its own {@code data} folder. */
   private static final String RULES =
       """
       # The keys and the store of a Grapevine peer
@@ -28,9 +26,7 @@ final class GitIgnore {
 
   private GitIgnore() {}
 
-  /**
-   * Adds the rules to the {@code .gitignore} beside the peer's key, if that folder can be written.
-   */
+  /** Adds the rules to the {@code .gitignore} next to the peer's key, if the folder is writable. */
   static void protect(Settings settings) {
     Path file = settings.identityKeyFile().resolveSibling(".gitignore");
     try {
@@ -44,7 +40,8 @@ final class GitIgnore {
         Files.writeString(file, "\n" + RULES, StandardOpenOption.APPEND);
       }
     } catch (IOException _) {
-      // A key in a read-only folder is a mounted secret, and not part of a project.
+      // Ignore the failure: a key in a read-only folder is a mounted secret, so git will not see
+      // it.
     }
   }
 }

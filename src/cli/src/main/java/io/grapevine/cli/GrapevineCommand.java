@@ -33,8 +33,8 @@ import tools.jackson.core.JacksonException;
     mixinStandardHelpOptions = true,
     footer = {
       "",
-      "Commands call the peer of this folder, or else the one that you started last.",
-      "To call another peer, set GRAPEVINE_URL and GRAPEVINE_KEY."
+      "Commands use the peer in the current folder, or else the peer you started last.",
+      "To use another peer, set GRAPEVINE_URL and GRAPEVINE_KEY."
     })
 public final class GrapevineCommand {
   private final Terminal terminal;
@@ -54,9 +54,9 @@ public final class GrapevineCommand {
   }
 
   /**
-   * Runs the command that the arguments name, or {@code serve} if there are only settings.
+   * Runs the command named by the arguments, or {@code serve} if all arguments are settings.
    *
-   * @return the exit code: 0 for success, 1 for a failure, and 2 for wrong usage
+   * @return the exit code: 0 for success, 1 for a failure, and 2 for a usage error
    */
   public int run(String... arguments) {
     List<String> words = new ArrayList<>(List.of(arguments));
@@ -117,7 +117,7 @@ public final class GrapevineCommand {
   private static JobId jobId(String text) {
     String problem =
         text.matches("[\\p{XDigit}-]{4,35}")
-            ? "'%s' is only a part of an id. Use the whole id, or find it with: grapevine jobs %<s"
+            ? "'%s' is only a part of an id. Use the full id, or find it with: grapevine jobs %<s"
                 .formatted(text)
             : "'%s' is not the id of a job.".formatted(text);
     return JobId.parse(text).orElseThrow(() -> new CommandLine.TypeConversionException(problem));
@@ -133,15 +133,15 @@ public final class GrapevineCommand {
 
   private int report(Exception failure) {
     switch (failure) {
-      // The JDK's message has only the name of the file.
+      // The JDK's message contains only the file name, so add an explanation.
       case FileSystemException file when file.getReason() == null ->
           terminal.note(
               "%s cannot be used (%s). Run the command as the user that owns it."
                   .formatted(file.getFile(), file.getClass().getSimpleName()));
       case IOException _ -> terminal.note(String.valueOf(failure.getMessage()));
-      // Jackson's message quotes the value that a peer has sent.
+      // Jackson's message quotes data from the peer, so print it through the terminal's sanitizer.
       case JacksonException _ ->
-          terminal.note("The peer's answer has an unexpected form: " + failure.getMessage());
+          terminal.note("The peer's response has an unexpected format: " + failure.getMessage());
       default -> {
         // This prints the stack trace, unless Spring Boot has already explained a failed start.
         Thread thread = Thread.currentThread();

@@ -17,7 +17,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 
-/** The commands that read one job, or its latest retry. */
+/** Base class of the commands that read a single job, or its latest retry. */
 abstract class InspectCommand extends PeerCommand {
   @Parameters(paramLabel = "ID", description = "The id of a job.")
   @Nullable JobId id;
@@ -30,7 +30,7 @@ abstract class InspectCommand extends PeerCommand {
     return peer.latestRetry(Objects.requireNonNull(id));
   }
 
-  /** The machine of an attempt, with the version of its code if that is known. */
+  /** Describes the worker that ran an attempt, including its code version if known. */
   static String workerOf(JsonNode attempt) {
     return text(attempt, attempt.hasNonNull("workerName") ? "workerName" : "worker")
         + attempt
@@ -101,8 +101,8 @@ abstract class InspectCommand extends PeerCommand {
       printFailedPart(job.path("failure"));
       if (job.path("outcomeOnly").asBoolean(false)) {
         terminal.note(
-            "Only the outcome is known. The job was deleted, is another client's, or its peer is"
-                + " off.");
+            "Only the outcome is known. The job was deleted or belongs to another client, or its"
+                + " requester is offline.");
       }
       return ExitCode.OK;
     }
@@ -137,7 +137,7 @@ abstract class InspectCommand extends PeerCommand {
                 || (state.equals("DECLINED") && !attempt.hasNonNull("startedAt"));
         field(
             isUnstarted ? "Not started" : "Attempt " + text(attempt, "number"),
-            (isParent && state.equals("SUCCEEDED") ? "Made its children" : state)
+            (isParent && state.equals("SUCCEEDED") ? "Created its children" : state)
                 + " on "
                 + workerOf(attempt));
         String error = text(attempt, attempt.hasNonNull("stackTrace") ? "stackTrace" : "detail");
@@ -156,7 +156,7 @@ abstract class InspectCommand extends PeerCommand {
   static final class Logs extends InspectCommand {
     @Option(
         names = {"-f", "--follow"},
-        description = "Continue until the job ends.")
+        description = "Follow the log until the job finishes.")
     boolean follow;
 
     Logs(Terminal terminal, PeerClient peer) {

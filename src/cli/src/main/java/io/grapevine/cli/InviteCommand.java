@@ -19,7 +19,7 @@ import tools.jackson.databind.JsonNode;
 /** Prints only the invitation to stdout, so that scripts can capture it. */
 @Command(name = "invite", description = "Print an invitation for another machine.")
 final class InviteCommand extends PeerCommand {
-  @Parameters(paramLabel = "TYPE", description = "The work types that the machine may do.")
+  @Parameters(paramLabel = "TYPE", description = "The work types that the machine may run.")
   List<String> types = new ArrayList<>();
 
   @Option(
@@ -28,12 +28,13 @@ final class InviteCommand extends PeerCommand {
       description = "Admit any number of such workers, until the pool is removed.")
   @Nullable String pool;
 
-  @Option(names = "--member", description = "Give the machine all rights in place of types.")
+  @Option(names = "--member", description = "Grant full rights instead of specific types.")
   boolean member;
 
   @Option(
       names = "--children",
-      description = "Let it split jobs, and so send any payload to other machines of these types.")
+      description =
+          "Allow it to split jobs, which lets it send any payload to other workers of these types.")
   boolean children;
 
   InviteCommand(Terminal terminal, PeerClient peer) {
@@ -44,7 +45,7 @@ final class InviteCommand extends PeerCommand {
   public Integer call() throws IOException {
     if (types.isEmpty() != member) {
       List.of(
-              "Say what the new machine may do:",
+              "Specify what the new machine may do:",
               "  grapevine invite TYPE...              a worker that gets only jobs of these types",
               "  grapevine invite --pool NAME TYPE...  any number of such workers",
               "  grapevine invite --member             a machine that may read and run every job")
@@ -59,8 +60,8 @@ final class InviteCommand extends PeerCommand {
     terminal.print(line);
     terminal.note(
         pool == null
-            ? "It works for one machine, for a day. Keep it secret."
-            : "It works for any number of machines, until you remove the pool. Keep it secret.");
+            ? "It is valid for one machine, and expires in a day. Keep it secret."
+            : "It is valid for any number of machines, until you remove the pool. Keep it secret.");
     if (!member) {
       terminal.note(describeChildren(children));
     }
@@ -70,19 +71,19 @@ final class InviteCommand extends PeerCommand {
         .ifPresent(warning -> terminal.note("Warning: " + warning));
     if (addresses.stream().allMatch(InviteCommand::isPrivate)) {
       terminal.note(
-          "The invitation has only private addresses. To invite a machine over the internet, give"
-              + " this peer a public one in grapevine.network.outside-addresses. At home,"
-              + " forward a port of your router to this machine first.");
+          "The invitation has only private addresses. To invite a machine over the internet, set a"
+              + " public address in grapevine.network.outside-addresses. On a home network, forward"
+              + " a port of your router to this machine first.");
     }
     return ExitCode.OK;
   }
 
   static String describeChildren(boolean areAllowed) {
     return areAllowed
-        ? "The worker may return children. So it can make your other machines run these types with"
-            + " payloads of its choice, and read their results."
-        : "The worker may not return children, so it cannot send jobs to other machines. If its"
-            + " tasks split jobs, add --children.";
+        ? "The worker may split jobs into children. This means that it can make your other machines"
+            + " run these types with payloads of its choice, and read their results."
+        : "The worker may not split jobs into children, so it cannot send jobs to other machines."
+            + " If its tasks split jobs, add --children.";
   }
 
   private static boolean isPrivate(Multiaddr address) {

@@ -13,17 +13,17 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** The options by which commands select jobs. */
+/** The command line options for filtering jobs. */
 final class JobFilterOptions {
   @Spec(Spec.Target.MIXEE)
   CommandSpec command = CommandSpec.create();
 
   @Option(
       names = "--dead",
-      description = "Jobs that have failed, expired or were refused, and were not retried.")
+      description = "Failed, expired or refused jobs that have not been retried.")
   boolean dead;
 
-  @Option(names = "--retrying", description = "Jobs that wait for another attempt.")
+  @Option(names = "--retrying", description = "Jobs waiting for another attempt.")
   boolean retrying;
 
   @Option(names = "--type", paramLabel = "TYPE", description = "Jobs of this work type.")
@@ -33,7 +33,7 @@ final class JobFilterOptions {
       names = "--status",
       paramLabel = "STATUS",
       split = ",",
-      description = "Jobs with such a status.")
+      description = "Jobs with one of these statuses.")
   List<JobStatus> statuses = new ArrayList<>();
 
   @Option(names = "--label", paramLabel = "NAME=VALUE", description = "Jobs with this label.")
@@ -48,7 +48,7 @@ final class JobFilterOptions {
     if (dead) {
       if (!statuses.stream().allMatch(JobStatus::isDead)) {
         throw new ParameterException(
-            command.commandLine(), "A dead job cannot have this status. Leave out --dead.");
+            command.commandLine(), "A dead job cannot have this status. Omit --dead.");
       }
       query.add(
           statuses.isEmpty() ? "retried=false&status=FAILED,EXPIRED,REFUSED" : "retried=false");

@@ -17,14 +17,14 @@ import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 
 /** Lists the newest jobs that match a filter and a search. */
-@Command(name = "jobs", description = "List jobs, the newest first.")
+@Command(name = "jobs", description = "List jobs, newest first.")
 final class JobsCommand extends ListCommand {
   @Mixin JobFilterOptions filter = new JobFilterOptions();
 
   @Option(
       names = {"-n", "--limit"},
       paramLabel = "N",
-      description = "List at most so many; 50 by default.")
+      description = "The maximum number of jobs to list; 50 by default.")
   int limit = 50;
 
   @Option(names = "--parent", paramLabel = "ID", description = "The children of this job or batch.")
@@ -81,7 +81,9 @@ final class JobsCommand extends ListCommand {
         part + (part.isEmpty() || note.isEmpty() ? "" : ": ") + note);
   }
 
-  /** Names a child, as in "child 4 (scene-3.mkv)". It is empty for any other job. */
+  /**
+   * Returns a label such as "child 4 (scene-3.mkv)", or an empty string if the job is not a child.
+   */
   static String part(JsonNode job) {
     List<String> files = job.at("/part/files").valueStream().map(JsonNode::asString).toList();
     String names = files.isEmpty() ? "" : " (" + String.join(", ", files) + ")";
@@ -92,7 +94,7 @@ final class JobsCommand extends ListCommand {
     return job.path("retrying").asBoolean(false) ? "RETRYING" : text(job, "status");
   }
 
-  /** The progress of a running job, or else what the job waits for. */
+  /** Returns the progress of a running job, or otherwise the reason why the job is waiting. */
   static String progress(JsonNode job) {
     JsonNode progress = job.path("progress");
     return progress.isObject()

@@ -9,7 +9,7 @@ import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Option;
 import tools.jackson.databind.JsonNode;
 
-/** A command that prints a list of the REST API, as a table or as JSON. */
+/** Base class of the commands that print a list from the REST API, as a table or as JSON. */
 abstract class ListCommand extends PeerCommand {
   private final List<String> header;
 
@@ -25,7 +25,7 @@ abstract class ListCommand extends PeerCommand {
 
   abstract List<String> row(JsonNode item);
 
-  /** Points out, below the table, what needs attention. */
+  /** Prints any warnings about the items below the table. */
   void printWarnings(List<JsonNode> items) {}
 
   @Override

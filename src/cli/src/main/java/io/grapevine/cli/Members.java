@@ -22,7 +22,9 @@ record Members(List<JsonNode> items) {
         Stream.concat(all.path("items").valueStream(), all.path("pools").valueStream()).toList());
   }
 
-  /** Makes a request that gives a machine these types, or all rights if there are none. */
+  /**
+   * Builds a request that grants a machine the given work types, or full rights if there are none.
+   */
   static UnaryOperator<HttpRequest.Builder> withRights(
       String method, List<String> types, @Nullable String pool, boolean children) {
     ObjectNode body =
@@ -40,8 +42,8 @@ record Members(List<JsonNode> items) {
   }
 
   /**
-   * Returns the id of the member with this id or name. Machines choose their names, so a text that
-   * has the form of an id is never read as a name.
+   * Returns the id of the member with the given id or name. Machines choose their own names, so a
+   * string that looks like a peer id is never matched against names.
    */
   PeerId find(String wanted) throws IOException {
     String field = PeerId.ofText(wanted).isPresent() ? "peerId" : "name";
@@ -55,13 +57,13 @@ record Members(List<JsonNode> items) {
     }
     if (ids.size() > 1) {
       throw new IOException(
-          "Several members have the name %s. Give the peer id instead, one of: %s"
+          "Several members have the name %s. Use the peer id instead, one of: %s"
               .formatted(wanted, String.join(", ", ids)));
     }
     return PeerId.parse(ids.getFirst());
   }
 
-  /** Returns the members in which a field has this value. */
+  /** Returns the members whose {@code field} has the given value. */
   Members where(String field, String value) {
     return new Members(
         items.stream()

@@ -8,8 +8,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Option;
 
-/** Lists the members, also those that are off. */
-@Command(name = "members", description = "List the machines of the network.")
+/** Lists the members of the network, including those that are offline. */
+@Command(name = "members", description = "List the machines in the network.")
 final class MembersCommand extends PeerCommand {
   @Option(names = "--json", description = "Print a JSON array.")
   boolean json;

@@ -14,19 +14,19 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 
-/** Prints a login link for the web UI, and starts a browser with it. */
+/** Prints a login link for the web UI, and opens it in a browser. */
 @Command(name = "open", description = "Open the web UI in a browser.")
 record OpenCommand(Terminal terminal, PeerClient peer) implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     String fragment = peer.call("POST", "/session/links").path("fragment").asString("");
     if (!fragment.matches("(#login=[\\w~]+)?")) {
-      throw new IOException("The peer did not answer with a link. Check its address.");
+      throw new IOException("The peer did not respond with a link. Check its address.");
     }
     String link = peer.url() + "/" + fragment;
     terminal.print(link);
     if (!fragment.isEmpty()) {
-      terminal.note("The link works once, for ten minutes.");
+      terminal.note("The link works once, and expires in ten minutes.");
     }
     boolean isMac = OperatingSystem.MACOS.isCurrent();
     boolean hasScreen =
@@ -42,8 +42,8 @@ record OpenCommand(Terminal terminal, PeerClient peer) implements Callable<Integ
   }
 
   /**
-   * Other users can read the arguments of a browser, and could use the link first. So the browser
-   * gets a private file that redirects to it, as with Jupyter.
+   * Opens the link through a private HTML file that redirects to it, as Jupyter does. If the link
+   * were a command line argument, other users could read it and log in first.
    */
   private void startBrowser(String program, String link) {
     Path file = terminal.stateFolder().resolve("open.html");

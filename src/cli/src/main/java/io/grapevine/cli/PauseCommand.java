@@ -15,13 +15,13 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.TypeConversionException;
 import tools.jackson.databind.JsonNode;
 
-/** Gives a worker's machine back to its owner for a while. */
-@Command(name = "pause", description = "Stop taking jobs on this machine for a while.")
+/** Temporarily stops this machine from accepting jobs, so that its owner can use it. */
+@Command(name = "pause", description = "Temporarily stop accepting jobs on this machine.")
 final class PauseCommand extends PeerCommand {
   @ArgGroup(multiplicity = "1")
   Choice choice = new Choice();
 
-  /** Exactly one of these must be given. */
+  /** Mutually exclusive arguments, exactly one of which is required. */
   static final class Choice {
     @Parameters(
         paramLabel = "TIME",
@@ -41,32 +41,33 @@ final class PauseCommand extends PeerCommand {
   public Integer call() throws IOException {
     if (choice.off) {
       peer.call("DELETE", "/pause");
-      terminal.print("This machine takes jobs again.");
+      terminal.print("This machine is accepting jobs again.");
     } else {
       JsonNode pause = peer.call("PUT", "/pause?seconds=" + choice.length.toSeconds());
       terminal.print(
           "This machine is paused until %s. To end the pause: grapevine pause --off"
               .formatted(Terminal.localTime(pause.required("until"))));
       if (pause.path("running").asInt(0) > 0) {
-        terminal.print("Running jobs get a moment to finish, and are then handed back.");
+        terminal.print(
+            "Running jobs get a short grace period to finish, and are then handed back.");
       }
     }
     return ExitCode.OK;
   }
 
-  /** Reads a time such as 90m, 2h, 1h30m or 3d. */
+  /** Parses a duration such as 90m, 2h, 1h30m or 3d. */
   static final class LengthConverter implements ITypeConverter<Duration> {
     @Override
     public Duration convert(String time) {
       if (!time.matches("([0-9]{1,6}[smhd]){1,4}")) {
-        throw new TypeConversionException("Write the time with its unit, as in 2h.");
+        throw new TypeConversionException("Specify the duration with a unit, such as 2h.");
       }
       Duration length = Duration.ZERO;
       for (String part : time.split("(?<=[smhd])(?=[0-9])", -1)) {
         length = length.plus(Duration.parse((part.endsWith("d") ? "P" : "PT") + part));
       }
       if (length.isZero() || length.toSeconds() > MachinePause.MAX_SECONDS) {
-        throw new TypeConversionException("A pause lasts from 1s to 7d.");
+        throw new TypeConversionException("The pause must be between 1s and 7d.");
       }
       return length;
     }

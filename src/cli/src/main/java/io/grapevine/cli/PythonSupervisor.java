@@ -29,24 +29,24 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Starts the Python process that serves the tasks of some modules as HTTP endpoints. The two
- * processes end together: Python ends when its stdin closes, which also happens after a {@code kill
- * -9}, and this process exits when Python does.
+ * Starts the Python process that serves the tasks of the given modules as HTTP endpoints. The two
+ * processes exit together: Python exits when its stdin closes, which happens even after a {@code
+ * kill -9}, and this process exits when Python does.
  */
 final class PythonSupervisor {
   /**
-   * The project's folder goes last on the path, so that none of its modules replaces one that
-   * Grapevine imports.
+   * The Python startup code. It moves the project folder to the end of {@code sys.path}, so that
+   * the project's modules cannot shadow those that Grapevine imports.
    */
   private static final String START =
       "import os, sys; sys.path.sort(key=lambda it: os.path.abspath(it) == os.getcwd()); from"
           + " grapevine._supervisor import main; main()";
 
   /**
-   * The line that Python prints after each import of the modules.
+   * The status line that Python prints each time it has imported the modules.
    *
-   * @param failure the reason why the import failed, in which case the other fields describe the
-   *     older code
+   * @param failure the reason why the import failed, or null. After a failure, the other fields
+   *     describe the previously loaded code
    */
   record Endpoints(
       int port,
@@ -72,22 +72,23 @@ final class PythonSupervisor {
   }
 
   /**
-   * A peer's work types are fixed, so for other tasks Python asks it to stop, and then to start
-   * again.
+   * A step in restarting the peer. Work types are fixed at startup, so when the tasks change,
+   * Python requests a stop and then a new start.
    */
   enum Step {
     STOP,
     START
   }
 
-  /** Starts the peer for these tasks, and returns what stops it. */
+  /** Starts the peer for the given tasks, and returns a handle that stops it. */
   @FunctionalInterface
   interface PeerStarter {
     Closeable start(Endpoints tasks) throws IOException;
   }
 
   /**
-   * A task. Its concurrency is 0 if it uses the shared slots, and its path is that of its slots.
+   * A Python task. {@code concurrency} is 0 if the task uses the shared slots. {@code path} is the
+   * URL path of the slot group in which the task runs.
    */
   record Task(
       String name,
@@ -114,7 +115,7 @@ final class PythonSupervisor {
         return new DeclaredOptions(options.build(), otherOptions);
       } catch (RuntimeException wrong) {
         throw new IOException(
-            "The task %s has a wrong option among %s: %s. Write durations as 30s or 2h."
+            "The task %s has an invalid option among %s: %s. Write durations as 30s or 2h."
                 .formatted(name, defaults, wrong.getMessage()),
             wrong);
       }
@@ -127,7 +128,10 @@ final class PythonSupervisor {
 
   private PythonSupervisor() {}
 
-  /** Waits for the import, however long a model takes to load, and then starts the peer. */
+  /**
+   * Waits for Python to import the modules, then starts the peer. There is no timeout, because an
+   * import may load a large model.
+   */
   static void start(Terminal terminal, List<String> arguments, PeerStarter starter)
       throws IOException {
     for (String argument : arguments) {
@@ -148,7 +152,7 @@ final class PythonSupervisor {
     String line = process.inputReader(UTF_8).readLine();
     if (line == null) {
       throw new IOException(
-          "The tasks did not start with %s, which needs the package grapevine-client and all that they import. GRAPEVINE_PYTHON can name another Python."
+          "The tasks did not start with %s. That interpreter needs the package grapevine-client and all of the tasks' dependencies. Set GRAPEVINE_PYTHON to use another interpreter."
               .formatted(python));
     }
     var _ =
@@ -156,7 +160,7 @@ final class PythonSupervisor {
             .onExit()
             .thenRun(
                 () -> {
-                  terminal.note("The Python tasks have ended, so this worker stops.");
+                  terminal.note("The Python process has exited, so this worker is stopping.");
                   System.exit(ExitCode.SOFTWARE);
                 });
     Closeable peer = starter.start(read(line));
@@ -168,9 +172,9 @@ final class PythonSupervisor {
   }
 
   private static Endpoints read(String line) {
-    Endpoints news = JsonMapper.shared().readValue(line, Endpoints.class);
-    RunningCode.report(news.version(), news.failure());
-    return news;
+    Endpoints endpoints = JsonMapper.shared().readValue(line, Endpoints.class);
+    RunningCode.report(endpoints.version(), endpoints.failure());
+    return endpoints;
   }
 
   private static void follow(
@@ -178,17 +182,17 @@ final class PythonSupervisor {
     try {
       Closeable peer = first;
       for (String line; (line = process.inputReader(UTF_8).readLine()) != null; ) {
-        Endpoints news = read(line);
-        if (news.step() == Step.STOP && peer != null) {
+        Endpoints endpoints = read(line);
+        if (endpoints.step() == Step.STOP && peer != null) {
           peer.close();
           peer = null;
           send(process, "restart");
-        } else if (news.step() == Step.START) {
-          peer = starter.start(news);
+        } else if (endpoints.step() == Step.START) {
+          peer = starter.start(endpoints);
         }
       }
     } catch (IOException | RuntimeException failed) {
-      terminal.note("The worker does not restart:  " + failed.getMessage());
+      terminal.note("The worker failed to restart: " + failed.getMessage());
       System.exit(ExitCode.SOFTWARE);
     }
   }
@@ -198,7 +202,7 @@ final class PythonSupervisor {
       process.getOutputStream().write((line + "\n").getBytes(UTF_8));
       process.getOutputStream().flush();
     } catch (IOException _) {
-      // Python has ended, and this process is about to follow.
+      // Python has exited, so this process is about to exit too.
     }
   }
 }

@@ -13,7 +13,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 
-/** Lists the queues, and pauses or resumes one. */
+/** Lists the queues, or pauses or resumes one of them. */
 @Command(name = "queues", description = "List the queues, or pause or resume one.")
 final class QueuesCommand extends ListCommand {
   QueuesCommand(Terminal terminal, PeerClient peer) {
@@ -30,12 +30,12 @@ final class QueuesCommand extends ListCommand {
         "RULES");
   }
 
-  @Command(description = "Start no more jobs of a type. Running ones finish.")
+  @Command(description = "Stop starting jobs of a type. Running jobs continue.")
   void pause(@Parameters(paramLabel = "TYPE") WorkType type) throws IOException {
     setPaused(type, true);
   }
 
-  @Command(description = "End the pause of a type.")
+  @Command(description = "Resume a paused queue.")
   void resume(@Parameters(paramLabel = "TYPE") WorkType type) throws IOException {
     setPaused(type, false);
   }

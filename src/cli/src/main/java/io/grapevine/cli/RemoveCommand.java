@@ -8,7 +8,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Parameters;
 
-/** Removes a member, and lists the machines that it invited, since a thief may have added them. */
+/**
+ * Removes a member, and lists the machines that it invited. If the member was compromised, an
+ * attacker may have used it to invite those machines.
+ */
 @Command(name = "remove", description = "Remove a machine or a pool from the network.")
 final class RemoveCommand extends PeerCommand {
   @Parameters(paramLabel = "MACHINE", description = "The name or peer id of a member.")
@@ -23,13 +26,18 @@ final class RemoveCommand extends PeerCommand {
     String id = Members.of(peer).find(machine).toString();
     peer.call("DELETE", "/network/members/" + id);
     String label = machine.equals(id) ? id : "%s (%s)".formatted(machine, id);
-    terminal.print(label + " is removed. The others disconnect it now, or when they are back.");
+    terminal.print(
+        label
+            + " was removed. Other machines will disconnect it now, or when they come back"
+            + " online.");
     terminal.note(
-        "This machine's unused invitations for single machines no longer work. Those of other pools"
-            + " do.");
+        "Unused single-machine invitations created on this machine no longer work. Invitations for"
+            + " other pools remain valid.");
     Members invited = Members.of(peer).where("invitedBy", id);
     if (!invited.items().isEmpty()) {
-      terminal.print("It invited these machines, which stay. Remove those that you do not know:");
+      terminal.print(
+          "The removed machine invited these machines, which remain members. Remove any that you do"
+              + " not recognize:");
       invited.print(terminal);
     }
     return ExitCode.OK;

@@ -30,7 +30,7 @@ import tools.jackson.databind.JsonNode;
 
 /** Writes the result of a job to stdout or into a folder, for {@code result} and {@code submit}. */
 final class ResultOutput {
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  private static final Duration RETRY_TIMEOUT = Duration.ofMinutes(1);
 
   private final Terminal terminal;
   private final PeerClient peer;
@@ -72,7 +72,7 @@ final class ResultOutput {
               .orElse(isJson ? "result.json" : FileEntry.NAMELESS);
       save(path + "/result", folder, name, result);
     } else {
-      // The job itself lists only the first hundred files.
+      // Fetch the full file list, because the job's JSON includes only the first hundred files.
       JsonNode listing =
           peer.call(path + "/result", it -> it.setHeader("Accept", PeerClient.LISTED_FILES));
       for (List<JsonNode> group : JobJson.groupsOf(listing.path("files"))) {
@@ -91,14 +91,16 @@ final class ResultOutput {
 
   private Path folderFor(List<JsonNode> group, Path given) throws IOException {
     Path target = terminal.folder().resolve(given);
-    boolean needsOwn =
+    boolean needsSubfolder =
         group.size() > 1
             && group.stream()
                 .anyMatch(
                     it ->
                         Files.exists(
                             target.resolve(JobJson.nameOf(it)), LinkOption.NOFOLLOW_LINKS));
-    return needsOwn ? given.resolve(reserve(target, JobJson.SUBFOLDER, true).getFileName()) : given;
+    return needsSubfolder
+        ? given.resolve(reserve(target, JobJson.SUBFOLDER, true).getFileName())
+        : given;
   }
 
   private void explainFailure(JsonNode job) {
@@ -113,7 +115,7 @@ final class ResultOutput {
     if (failure.has("job")) {
       terminal.note("To see the failed part: grapevine show " + text(failure, "job"));
       if (!job.hasNonNull("part")) {
-        terminal.note("To repeat what has failed: grapevine retry " + text(job, "id"));
+        terminal.note("To retry the failed parts: grapevine retry " + text(job, "id"));
       }
     } else if (attempt.hasNonNull("codeVersion")) {
       terminal.note("The last attempt ran on %s.".formatted(InspectCommand.workerOf(attempt)));
@@ -122,7 +124,7 @@ final class ResultOutput {
 
   private void print(String path, long size) throws IOException {
     try (var bar = new ProgressBar(terminal, "Downloading");
-        InputStream result = new Download(peer, path, PATIENCE)) {
+        InputStream result = new Download(peer, path, RETRY_TIMEOUT)) {
       if (terminal.isInteractive()) {
         Terminal.copyText(result, terminal.out());
         terminal.out().println();
@@ -136,14 +138,15 @@ final class ResultOutput {
     }
   }
 
-  /** A file gets its name only when it is complete and has the right digest. */
+  /** Downloads to a temporary file, which is renamed only once its digest has been verified. */
   private void save(String path, Path given, String name, JsonNode file) throws IOException {
     Path target = Files.createDirectories(terminal.folder().resolve(given));
     Path partial = target.resolve(UUID.randomUUID() + ".part");
     Path saved;
     try (var bar = new ProgressBar(terminal, "Downloading")) {
       bar.expect(file.path("size").asLong(0));
-      Download.save(bar.track(new Download(peer, path, PATIENCE)), text(file, "digest"), partial);
+      Download.save(
+          bar.track(new Download(peer, path, RETRY_TIMEOUT)), text(file, "digest"), partial);
       saved = reserve(target, FileEntry.baseName(name), false);
       Files.move(partial, saved, StandardCopyOption.ATOMIC_MOVE);
     } finally {
@@ -152,7 +155,9 @@ final class ResultOutput {
     terminal.print(given.resolve(saved.getFileName()).toString());
   }
 
-  /** Creates the first of a.png, a-2.png, a-3.png and so on that does not exist. */
+  /**
+   * Reserves a name by creating the first unused path in the sequence a.png, a-2.png, a-3.png, etc.
+   */
   private Path reserve(Path target, String name, boolean isFolder) throws IOException {
     while (true) {
       int number = lastNumbers.merge(target.resolve(name), 1, Integer::sum);
@@ -161,7 +166,7 @@ final class ResultOutput {
         Path path = target.resolve(JobJson.numbered(name, number));
         return isFolder ? Files.createDirectory(path) : Files.createFile(path);
       } catch (FileAlreadyExistsException _) {
-        // The next number may be free.
+        // Try the next number.
       }
     }
   }

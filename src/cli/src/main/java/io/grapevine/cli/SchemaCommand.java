@@ -9,7 +9,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Parameters;
 
-/** Prints the tables for a database administrator. It needs no peer. */
+/** Prints the DDL script for a database administrator. This does not require a running peer. */
 @Command(name = "schema", description = "Print the SQL that prepares a PostgreSQL database.")
 final class SchemaCommand implements Callable<Integer> {
   private final Terminal terminal;
@@ -30,7 +30,7 @@ final class SchemaCommand implements Callable<Integer> {
       terminal.out().println(Database.schemaScript(name, List.of("storage", "service")));
       return ExitCode.OK;
     } catch (StoreException _) {
-      terminal.note("The name of a schema has lower-case letters, digits and underscores.");
+      terminal.note("A schema name may contain only lower-case letters, digits and underscores.");
       return ExitCode.USAGE;
     }
   }

@@ -50,7 +50,7 @@ final class ServeCommand implements Callable<Integer> {
       return ExitCode.USAGE;
     }
     if (!arguments.stream().allMatch(Settings::isSetting)) {
-      terminal.note("serve takes only --join, and settings in the form --server.port=9090.");
+      terminal.note("serve accepts only --join, and settings in the form --server.port=9090.");
       return ExitCode.USAGE;
     }
     Settings settings = new Settings(terminal, arguments);

@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 
-/** Submits one job, and may follow it to its end. */
+/** Submits a single job, and optionally waits for its result. */
 @Command(name = "submit", description = "Submit a job, and print its id.")
 final class SubmitCommand extends PeerCommand {
   private static final Duration LAST_LINES_WAIT = Duration.ofSeconds(5);
@@ -33,8 +33,8 @@ final class SubmitCommand extends PeerCommand {
       index = "1..*",
       paramLabel = "PAYLOAD",
       description =
-          "JSON, @FILE, or the fields of a form, each as NAME=TEXT or NAME=@FILE. The suffix of a"
-              + " file gives its media type.")
+          "JSON, @FILE, or the fields of a form, each as NAME=TEXT or NAME=@FILE. A file's"
+              + " extension determines its media type.")
   List<String> payload = new ArrayList<>();
 
   @Mixin final ResultOutput output;
@@ -47,7 +47,7 @@ final class SubmitCommand extends PeerCommand {
   @Option(
       names = {"-o", "--option"},
       paramLabel = "NAME=VALUE",
-      description = "An option of the job, such as delay=10m or attemptTimeout=2h.")
+      description = "A job option, such as delay=10m or attemptTimeout=2h.")
   List<String> options = new ArrayList<>();
 
   SubmitCommand(Terminal terminal, PeerClient peer) {
@@ -57,9 +57,9 @@ final class SubmitCommand extends PeerCommand {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    Optional<String> mistake = mistake();
-    if (mistake.isPresent()) {
-      terminal.note(mistake.get());
+    Optional<String> usageError = usageError();
+    if (usageError.isPresent()) {
+      terminal.note(usageError.get());
       return ExitCode.USAGE;
     }
     JsonNode job;
@@ -70,7 +70,7 @@ final class SubmitCommand extends PeerCommand {
     JobId id =
         JobId.parse(job.path("id").asString(""))
             .orElseThrow(
-                () -> new IOException("The peer did not answer with a job. Check its address."));
+                () -> new IOException("The peer did not respond with a job. Check its address."));
     if (!wait) {
       terminal.print(id.toString());
       return ExitCode.OK;
@@ -82,18 +82,18 @@ final class SubmitCommand extends PeerCommand {
     return output.write(id);
   }
 
-  private Optional<String> mistake() {
+  private Optional<String> usageError() {
     if (output.folder != null && !wait) {
       return Optional.of("--save needs the result, so add --wait.");
     }
-    return Upload.mistakeIn(payload, terminal);
+    return Upload.findUsageError(payload, terminal);
   }
 
   private void followLog(JobId id) {
     try {
       Terminal.copyText(peer.open("/jobs/" + id + "/log?follow=true"), terminal.err());
     } catch (IOException _) {
-      terminal.note("The log has broken off. To read it: grapevine logs " + id);
+      terminal.note("The log stream was interrupted. To read it: grapevine logs " + id);
     }
   }
 

@@ -21,7 +21,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Unmatched;
 
-/** Starts a peer whose only work types are the tasks of Python modules, or one command. */
+/**
+ * Starts a peer that runs only the tasks of the given Python modules, or only the given command.
+ */
 @Command(
     name = "work",
     customSynopsis = {
@@ -29,11 +31,11 @@ import picocli.CommandLine.Unmatched;
       "       grapevine work --type TYPE [--join] [--SETTING=VALUE...] -- COMMAND..."
     },
     description = {
-      "Do jobs with the tasks of Python modules, or with a command.",
-      "A command gets the payload on stdin or as the file {input}, and gives its result on stdout"
-          + " or as the file {output}.",
-      "SIGTERM or Ctrl+C lets running jobs finish, and a second one hands them back. SIGHUP reloads"
-          + " the Python code."
+      "Run jobs using Python tasks or a command.",
+      "A command reads the payload from stdin or the file {input}, and writes its result to stdout"
+          + " or the file {output}.",
+      "SIGTERM or Ctrl+C lets running jobs finish, and a second signal hands them back. SIGHUP"
+          + " reloads the Python code."
     })
 final class WorkCommand implements Callable<Integer> {
   private final Terminal terminal;
@@ -51,17 +53,17 @@ final class WorkCommand implements Callable<Integer> {
       names = "--concurrency",
       paramLabel = "N",
       description =
-          "How many jobs run at once; 1 by default. A task with a concurrency of its own does not"
-              + " count.")
+          "The number of concurrent jobs; 1 by default. Tasks that set their own concurrency are"
+              + " counted separately.")
   int concurrency = 1;
 
-  @Option(names = "--only", paramLabel = "TASK", split = ",", description = "Do only these tasks.")
+  @Option(names = "--only", paramLabel = "TASK", split = ",", description = "Run only these tasks.")
   List<String> only = new ArrayList<>();
 
   @Option(
       names = "--max-jobs",
       paramLabel = "N",
-      description = "Replace a Python process after so many jobs, in case it leaks.")
+      description = "Replace a Python process after N jobs, to contain memory leaks.")
   int maxJobs;
 
   @Option(
@@ -83,9 +85,9 @@ final class WorkCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    Optional<String> mistake = mistake();
-    if (mistake.isPresent()) {
-      terminal.note(mistake.get());
+    Optional<String> usageError = usageError();
+    if (usageError.isPresent()) {
+      terminal.note(usageError.get());
       return ExitCode.USAGE;
     }
     Settings given = new Settings(terminal, arguments);
@@ -122,7 +124,7 @@ final class WorkCommand implements Callable<Integer> {
       throws IOException {
     Settings settings = given.withDefault("grapevine.jobs.drain-limit", reload ? "10s" : "10m");
     if (isOnlyWorker) {
-      // A worker needs no known ports, so several can share a machine.
+      // A worker needs no fixed ports. Ephemeral ports let several workers share a machine.
       settings =
           settings
               .withDefault("grapevine.roles", "worker")
@@ -136,22 +138,22 @@ final class WorkCommand implements Callable<Integer> {
     return peer;
   }
 
-  private Optional<String> mistake() {
+  private Optional<String> usageError() {
     if (!arguments.stream().allMatch(Settings::isSetting)) {
       return Optional.of("Write settings as --server.port=9090, and put -- before a command.");
     }
     boolean areModules = program.stream().allMatch(it -> it.matches("(?U).*\\.py|\\w+(\\.\\w+)*"));
     if (program.isEmpty() || (type == null && !areModules)) {
       return Optional.of(
-          "Name Python modules such as shop.tasks or tasks.py, or a command as in: grapevine work"
-              + " --type compress -- gzip -9");
+          "Specify Python modules such as shop.tasks or tasks.py, or a command as in: grapevine"
+              + " work --type compress -- gzip -9");
     }
     if (concurrency < 1 || maxJobs < 0) {
-      return Optional.of("--concurrency and --max-jobs are positive numbers.");
+      return Optional.of("--concurrency and --max-jobs must be positive numbers.");
     }
     if (type != null && (maxJobs > 0 || reload || !only.isEmpty())) {
       return Optional.of(
-          "--only, --max-jobs and --reload are for Python tasks, and not for a command.");
+          "--only, --max-jobs and --reload apply only to Python tasks, not to a command.");
     }
     return type == null || WorkType.isValid(type)
         ? Optional.empty()

@@ -14,7 +14,7 @@ import java.util.TreeSet;
 import picocli.CommandLine.Command;
 import tools.jackson.databind.JsonNode;
 
-/** Lists the machines that have announced a worker lately. */
+/** Lists the peers that have recently announced themselves as workers. */
 @Command(name = "workers", description = "List the workers and their work types.")
 final class WorkersCommand extends ListCommand {
   WorkersCommand(Terminal terminal, PeerClient peer) {
@@ -48,7 +48,7 @@ final class WorkersCommand extends ListCommand {
     for (JsonNode worker : workers) {
       if (worker.hasNonNull("reloadFailure")) {
         terminal.note(
-            "%s failed to reload, and still runs its older code: %s"
+            "%s failed to reload, and is still running its older code: %s"
                 .formatted(name(worker), text(worker, "reloadFailure")));
       }
       if (worker.hasNonNull("codeVersion")) {

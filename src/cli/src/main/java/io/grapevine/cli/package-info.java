@@ -1,6 +1,6 @@
 /**
- * The command {@code grapevine}. It starts a peer, or calls the REST API of one without loading
- * Spring.
+ * The {@code grapevine} command line. It either starts a peer, or calls a peer's REST API without
+ * loading Spring.
  */
 @NullMarked
 package io.grapevine.cli;

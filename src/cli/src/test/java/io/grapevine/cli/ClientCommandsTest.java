@@ -163,9 +163,9 @@ class ClientCommandsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "invite render, false, may not return children",
+    "invite render, false, may not split jobs",
     "invite --children render, true, payloads of its choice",
-    "allow box render, false, may not return children",
+    "allow box render, false, may not split jobs",
     "allow box --children render, true, payloads of its choice"
   })
   void rightToChildrenIsSentAndExplained(String command, boolean isGiven, String note)
@@ -588,7 +588,7 @@ class ClientCommandsTest {
     assertThat(user.out()).contains("v1", "v2");
     assertThat(user.err().lines())
         .containsExactly(
-            "box failed to reload, and still runs its older code: No.",
+            "box failed to reload, and is still running its older code: No.",
             "The workers for a run different code versions: v1, v2.");
   }
 
@@ -598,7 +598,7 @@ class ClientCommandsTest {
     answer("/", 200, uri -> uri.getQuery().equals("type=child") ? "{}" : "{\"items\": [{}]}");
 
     assertThat(run(action + " --type child")).isZero();
-    assertThat(user.err()).contains("matches no job", action + " their parent");
+    assertThat(user.err()).contains("matches no job", action + " its parent");
     assertThat(run(action + " --type parent")).isZero();
     assertThat(user.err()).isEmpty();
   }
@@ -606,7 +606,7 @@ class ClientCommandsTest {
   @Test
   void endOfAnIdIsRefusedWithAWayToFindTheWholeOne() {
     assertThat(run("show 00a1b2c3")).isEqualTo(2);
-    assertThat(user.err()).contains("whole id", "grapevine jobs 00a1b2c3");
+    assertThat(user.err()).contains("full id", "grapevine jobs 00a1b2c3");
   }
 
   @ParameterizedTest
@@ -628,8 +628,8 @@ class ClientCommandsTest {
       assertThat(run(command)).isOne();
     }
     assertThat(user.err())
-        .contains("growing: The file has changed")
-        .doesNotContain("does not answer");
+        .contains("growing: The file changed")
+        .doesNotContain("is not responding");
   }
 
   private static String digest(String content) {

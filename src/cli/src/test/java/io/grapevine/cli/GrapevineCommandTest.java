@@ -114,7 +114,7 @@ class GrapevineCommandTest {
     user.input = new Invitation(key, copied.peerId(), List.of(), ticket).toLine();
 
     assertThat(user.run("serve", "--join")).isOne();
-    assertThat(user.err()).contains(data + " is a copy of the inviting machine's");
+    assertThat(user.err()).contains(data + " was copied from the inviting machine");
     assertThat(user.starts).isEmpty();
   }
 
@@ -155,7 +155,7 @@ class GrapevineCommandTest {
     assertThat(join(list.id(), spent)).isZero();
     assertThat(user.err()).isEmpty();
     assertThat(join(list.id(), other)).isZero();
-    assertThat(user.err()).contains("stays a member");
+    assertThat(user.err()).contains("is still a member");
     assertThat(join(other, other)).isOne();
     assertThat(user.run("doctor")).isOne();
     assertThat(user.err()).contains("could not join");
@@ -180,7 +180,7 @@ class GrapevineCommandTest {
     try (var _ = AddressFile.publish(keyFile, "http://127.0.0.1:1", null)) {
       assertThat(user.run("serve", "--join")).isOne();
     }
-    assertThat(user.err()).contains("already runs");
+    assertThat(user.err()).contains("is already running");
   }
 
   @Test

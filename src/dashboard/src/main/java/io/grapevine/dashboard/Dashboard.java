@@ -40,8 +40,7 @@ final class Dashboard implements SmartLifecycle {
     return switch (cause) {
       case SocketException _, UnknownHostException _ ->
           " Check grapevine.dashboard.port and grapevine.dashboard.address.";
-      case IOException _ ->
-          " Check that java.io.tmpdir and the folder of the key file are writable.";
+      case IOException _ -> " Check that java.io.tmpdir and the key file's directory are writable.";
       case LinkageError _, ClassNotFoundException _ ->
           " Check that the application uses the library versions of a supported Spring Boot.";
       default -> "";
@@ -87,7 +86,10 @@ final class Dashboard implements SmartLifecycle {
     return running != null;
   }
 
-  /** Stops after the peer has drained, and before it closes. */
+  /**
+   * Uses a phase in which the dashboard stops after the peer has drained, but before the peer
+   * closes.
+   */
   @Override
   public int getPhase() {
     return DEFAULT_PHASE - 1;

@@ -9,8 +9,8 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.context.annotation.Bean;
 
 /**
- * Starts the dashboard if it has a port. Tests have none, since their contexts would share the
- * port.
+ * Starts the dashboard if a port is configured. It is disabled in tests, because several test
+ * contexts would compete for the port.
  */
 @AutoConfiguration
 @ConditionalOnBooleanProperty(name = "grapevine.enabled", matchIfMissing = true)

@@ -13,12 +13,13 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 /**
  * Settings of the dashboard.
  *
- * @param port of the web UI and the REST API in an application that has grapevine-dashboard; 0
- *     takes a free one; without it, the dashboard is off
- * @param address at which the dashboard listens; 0.0.0.0 for all
- * @param key with the right admin, valid besides the one that the dashboard writes to dashboard.key
- * @param allowedHosts names under which browsers reach the dashboard, besides IP addresses,
- *     localhost and the host name of this machine
+ * @param port port of the web UI and the REST API in an application that depends on
+ *     grapevine-dashboard; 0 picks a free port; if unset, the dashboard is disabled
+ * @param address address on which the dashboard listens; 0.0.0.0 for all interfaces
+ * @param key additional API key with admin rights; the key that the dashboard writes to
+ *     dashboard.key remains valid
+ * @param allowedHosts host names that browsers may use to reach the dashboard, in addition to IP
+ *     addresses, localhost and this machine's host name
  */
 @ConfigurationProperties("grapevine.dashboard")
 public record DashboardProperties(
@@ -30,7 +31,7 @@ public record DashboardProperties(
         @Nullable String key,
     @DefaultValue List<String> allowedHosts) {
 
-  /** The same settings under the names that the service has for them. */
+  /** Translates these settings to the property names that the service uses. */
   Map<String, Object> forService(Path keyFile) {
     Map<String, Object> settings = new HashMap<>();
     settings.put("server.port", String.valueOf(port));

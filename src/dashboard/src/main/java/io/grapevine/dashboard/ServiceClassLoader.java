@@ -16,14 +16,17 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * Loads the service and its libraries from the jars inside this module's jar. So the application
- * sees neither Spring MVC nor Spring Security, and the service sees none of the application's
- * resources.
+ * Loads the service and its libraries from the jars nested in this module's jar. This hides Spring
+ * MVC and Spring Security from the application, and hides the application's resources from the
+ * service.
  */
 final class ServiceClassLoader extends URLClassLoader {
   private static final ClassLoader APPLICATION = ServiceClassLoader.class.getClassLoader();
 
-  /** The peer, and the libraries in its signatures. The pom leaves their jars out. */
+  /**
+   * Packages loaded from the application's class path: the peer, and the libraries that appear in
+   * its API. The POM excludes them from the nested jars.
+   */
   private static final List<String> SHARED =
       List.of(
           "io.grapevine.",
@@ -35,8 +38,8 @@ final class ServiceClassLoader extends URLClassLoader {
           "tools.jackson.databind.");
 
   /**
-   * These are shared too, but the service's libraries need a few that an older Spring Boot does not
-   * bring. Only those come from the nested jar.
+   * Jackson's annotations are also shared with the application. Older Spring Boot versions lack a
+   * few that the service's libraries need, and only those are loaded from the nested jar.
    */
   private static final String ANNOTATIONS = "com.fasterxml.jackson.annotation.";
 
@@ -48,7 +51,7 @@ final class ServiceClassLoader extends URLClassLoader {
 
   ServiceClassLoader() throws IOException {
     super("grapevine-dashboard", new URL[0], getPlatformClassLoader());
-    // Only this user can enter it.
+    // The directory is accessible only to the current user.
     directory = TemporaryFolders.create();
   }
 
@@ -78,7 +81,10 @@ final class ServiceClassLoader extends URLClassLoader {
     }
   }
 
-  /** Spring reads the class files of the interfaces that its components implement. */
+  /**
+   * Also finds shared class files, because Spring's component scan reads the class files of the
+   * interfaces that a component implements.
+   */
   @Override
   public @Nullable URL findResource(String name) {
     URL own = super.findResource(name);
@@ -87,7 +93,10 @@ final class ServiceClassLoader extends URLClassLoader {
         : own;
   }
 
-  /** The inherited method would later close the application's jar, if the resource is in that. */
+  /**
+   * Delegates shared resources to the application's loader. The inherited method would close the
+   * application's jar when this loader is closed.
+   */
   @Override
   public @Nullable InputStream getResourceAsStream(String name) {
     return super.findResource(name) == null && findResource(name) != null

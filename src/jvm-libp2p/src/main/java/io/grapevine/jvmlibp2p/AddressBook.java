@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.SequencedMap;
 
 /**
- * Where other peers can be dialled by their own signed word. The library's own address book has
- * neither bounds nor expiry.
+ * Stores the addresses from other peers' signed records. The library's address book is not used,
+ * because it has no size limit or expiry.
  */
 final class AddressBook {
   private static final int MAX_PEERS = 1_024;
@@ -19,7 +19,7 @@ final class AddressBook {
 
   private record Known(PeerRecord origin, long expiry) {}
 
-  /** Keeps the addresses of a record, unless one at least as new is kept. */
+  /** Stores a record's addresses, unless the stored record is at least as recent. */
   synchronized void remember(PeerRecord origin, Duration life) {
     Known earlier = known.remove(origin.peerId());
     boolean newer = earlier == null || origin.sequence() > earlier.origin().sequence();

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Arrays;
 
-/** Collects what is written into pieces of a size that is worth a frame. */
+/** Buffers writes into chunks, so that small writes do not each become a frame. */
 final class BufferedChannelOutput extends OutputStream {
   private static final int PIECE_BYTES = 32 << 10;
 
@@ -13,13 +13,13 @@ final class BufferedChannelOutput extends OutputStream {
   private final byte[] buffer = new byte[PIECE_BYTES];
   private int count;
 
-  /** Takes over bytes, and waits while there is no room. */
+  /** Takes ownership of a chunk, blocking while too much data is in flight. */
   @FunctionalInterface
   interface Sink {
     void write(byte[] bytes) throws IOException;
   }
 
-  /** Ends the direction. */
+  /** Closes the stream's write side. */
   @FunctionalInterface
   interface Closing {
     void run() throws IOException;

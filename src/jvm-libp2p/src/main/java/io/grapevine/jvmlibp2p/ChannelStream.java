@@ -18,18 +18,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A stream of the library behind the blocking interface. Closing a stream means a reset there, so
- * an orderly end is an end of the own direction, once everything has left: the library forgets
- * bytes for which it had no credit yet when both directions are over.
+ * Adapts a jvm-libp2p stream to the blocking {@link Stream} interface. In the library, closing a
+ * stream resets it, so a graceful close is implemented as a half-close. The half-close is deferred
+ * until all data has been written, because the library discards data that is still waiting for
+ * credit once both sides have closed.
  */
 final class ChannelStream implements Stream {
   private static final Logger LOG = LoggerFactory.getLogger(ChannelStream.class);
 
-  /** Bytes of one stream that may be on their way to the socket. */
-  private static final int MAX_UNDER_WAY = 256 << 10;
+  /**
+   * Maximum number of bytes per stream that have been written but have not yet reached the socket.
+   */
+  private static final int MAX_IN_FLIGHT_BYTES = 256 << 10;
 
-  /** How long the remote may take to end its direction after this side has closed. */
-  private static final Duration FAREWELL = Duration.ofSeconds(10);
+  /** How long the remote may take to close its side after this side has closed. */
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
 
   private final io.libp2p.core.Stream stream;
   private final ChannelHandlerContext context;
@@ -54,21 +57,23 @@ final class ChannelStream implements Stream {
     this.output = new BufferedChannelOutput(this::write, this::closeWrite);
   }
 
-  /** Puts the blocking end behind a stream whose protocol was agreed on; on its event loop. */
+  /**
+   * Wraps a stream whose protocol has been negotiated. Must be called on the stream's event loop.
+   */
   static ChannelStream over(io.libp2p.core.Stream stream, String protocol) {
     ReceiveQueue received = new ReceiveQueue();
     Inbound inbound = new Inbound(stream, received);
     stream.pushHandler(inbound);
     ChannelHandlerContext context = inbound.context();
-    SendGate gate = new SendGate(MAX_UNDER_WAY);
+    SendGate gate = new SendGate(MAX_IN_FLIGHT_BYTES);
     FrameWatch.follow(context.channel(), gate);
     context
         .channel()
         .closeFuture()
         .addListener(
             _ -> {
-              received.breakDown();
-              gate.breakDown();
+              received.channelClosed();
+              gate.fail();
             });
     return new ChannelStream(stream, context, protocol, received, gate);
   }
@@ -115,35 +120,38 @@ final class ChannelStream implements Stream {
   @Override
   public void reset() {
     received.abandon();
-    gate.breakDown();
+    gate.fail();
     var _ = stream.close();
   }
 
   @Override
   public void close() {
-    Thread.ofVirtual().name("jvm-libp2p-close").start(this::farewell);
+    Thread.ofVirtual().name("jvm-libp2p-close").start(this::closeGracefully);
   }
 
-  /** What is buffered may have to wait for room, which the caller must not. */
-  private void farewell() {
+  /**
+   * Closes the stream gracefully. This runs on its own thread, because the flush may block and
+   * {@link #close} must not.
+   */
+  private void closeGracefully() {
     try {
       closeWrite();
       received.discard();
       var late =
-          context.executor().schedule(this::reset, FAREWELL.toMillis(), TimeUnit.MILLISECONDS);
+          context.executor().schedule(this::reset, CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
       context.channel().closeFuture().addListener(_ -> late.cancel(false));
     } catch (IOException failure) {
-      LOG.debug("stream with {} was not closed in order", remotePeer, failure);
+      LOG.debug("stream with {} did not close cleanly", remotePeer, failure);
       reset();
     }
   }
 
   private void write(byte[] bytes) throws IOException {
-    gate.enter(bytes.length);
+    gate.acquire(bytes.length);
     var _ = context.writeAndFlush(Unpooled.wrappedBuffer(bytes));
   }
 
-  /** What the event loop hands over. */
+  /** Passes inbound data and events from the event loop to the receive queue. */
   private static final class Inbound extends SimpleChannelInboundHandler<ByteBuf> {
     private final io.libp2p.core.Stream stream;
     private final ReceiveQueue received;
@@ -156,7 +164,7 @@ final class ChannelStream implements Stream {
 
     ChannelHandlerContext context() {
       if (context == null) {
-        throw new IllegalStateException("the stream is closed already");
+        throw new IllegalStateException("the stream is already closed");
       }
       return context;
     }
@@ -169,7 +177,8 @@ final class ChannelStream implements Stream {
     @Override
     protected void channelRead0(ChannelHandlerContext ctx, ByteBuf bytes) {
       if (!received.add(ByteBufUtil.getBytes(bytes))) {
-        LOG.debug("stream with {} is reset: nobody reads it", stream.remotePeerId());
+        LOG.debug(
+            "stream with {} was reset because its receive queue is full", stream.remotePeerId());
         received.abandon();
         var _ = ctx.close();
       }

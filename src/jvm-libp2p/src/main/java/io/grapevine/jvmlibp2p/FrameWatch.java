@@ -14,8 +14,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sees the Yamux frames of one connection on their way out, and tells the stream of each when it
- * has been written to the socket. The library does not tell otherwise.
+ * Observes a connection's outbound Yamux frames, and notifies each stream's {@link SendGate} when
+ * its data has been written to the socket. The library offers no other way to find this out.
  */
 final class FrameWatch extends ChannelOutboundHandlerAdapter {
   private static final AttributeKey<FrameWatch> KEY =
@@ -23,12 +23,12 @@ final class FrameWatch extends ChannelOutboundHandlerAdapter {
 
   private final Map<Long, SendGate> gates = new ConcurrentHashMap<>();
 
-  /** Watches a connection from its first frame. */
+  /** Installs the handler on a connection before its first frame is sent. */
   static void install(Connection connection) {
     connection.pushHandler(new FrameWatch());
   }
 
-  /** Tells the gate of what leaves from the channel of a stream, as long as that is open. */
+  /** Reports the stream's written bytes to the gate until the stream closes. */
   static void follow(Channel stream, SendGate gate) {
     @Nullable FrameWatch watch = stream.parent().attr(KEY).get();
     if (watch != null && stream.id() instanceof MuxId id) {
@@ -50,7 +50,7 @@ final class FrameWatch extends ChannelOutboundHandlerAdapter {
       int bytes = Math.toIntExact(frame.getLength());
       if (gate != null && bytes > 0) {
         followed = promise.unvoid();
-        followed.addListener(_ -> gate.left(bytes));
+        followed.addListener(_ -> gate.release(bytes));
       }
     }
     var _ = ctx.write(message, followed);

@@ -10,12 +10,12 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Waits for what the library promises, never for ever. */
+/** Waits for the library's futures with a timeout. */
 final class Futures {
   private Futures() {}
 
   /**
-   * Waits; what is not there in time is cancelled.
+   * Waits for the future, and cancels it on timeout.
    *
    * @param purpose the action being waited for, worded to follow "cannot" in an error message
    */

@@ -43,9 +43,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Publish and subscribe. Set apart from the library's defaults: signatures are checked, sequence
- * numbers begin at the time of day, own messages go to all subscribers, and subscriptions have a
- * limit.
+ * Publish and subscribe on jvm-libp2p. The library's defaults are overridden so that signatures are
+ * verified, sequence numbers start at the wall-clock time, published messages are sent to all
+ * subscribers, and the number of subscriptions is limited.
  */
 final class Gossiping implements GossipService {
   private static final Logger LOG = LoggerFactory.getLogger(Gossiping.class);
@@ -60,10 +60,11 @@ final class Gossiping implements GossipService {
       new ScheduledThreadPoolExecutor(
           1,
           Thread.ofPlatform().daemon().name("jvm-libp2p-gossip").factory(),
-          // The host closes later, and still reports the ends of its streams.
+          // Discard late tasks: the host is closed after this executor, and submits tasks as its
+          // streams close.
           new ThreadPoolExecutor.DiscardPolicy());
 
-  /** Validators would otherwise run on the router's only thread. */
+  /** Runs the topic readers, which would otherwise block the router's only thread. */
   private final ExecutorService readers =
       new ThreadPoolExecutor(
           READERS,
@@ -78,7 +79,9 @@ final class Gossiping implements GossipService {
   private final PubsubPublisherApi publisher;
   private final Set<String> joined = ConcurrentHashMap.newKeySet();
 
-  /** The connected peers that had no gossip stream at the last check. Used by one thread. */
+  /**
+   * The connected peers that had no gossip stream at the last check. Accessed by only one thread.
+   */
   private Set<io.libp2p.core.PeerId> streamless = Set.of();
 
   Gossiping(PrivKey identity) {
@@ -98,18 +101,18 @@ final class Gossiping implements GossipService {
         gossip.createPublisher(identity, TimeUnit.MILLISECONDS.toNanos(System.currentTimeMillis()));
   }
 
-  /** The protocol, for the host to serve and to open with every connection. */
+  /** Returns the gossip protocol, which the host serves and opens on every connection. */
   Gossip protocol() {
     return gossip;
   }
 
   /**
-   * Opens the gossip stream to connected peers that have had none for two calls in a row. The first
-   * call spares a stream that is still being negotiated.
+   * Opens the gossip stream to connected peers that have had none for two calls in a row. Waiting
+   * for the second call avoids duplicating a stream that is still being negotiated.
    *
-   * <p>The library opens this stream once for each connection, and keeps only the first one of each
-   * peer. When two peers dial each other at once and later close that connection, they would stay
-   * connected by the other one and never gossip again.
+   * <p>The library opens this stream once for each connection, and keeps only the first stream to
+   * each peer. Two peers that dial each other simultaneously get two connections. If the one that
+   * carries the stream is closed later, they would stay connected but never gossip again.
    */
   void reopenLostStreams(List<Connection> connections) {
     Map<io.libp2p.core.PeerId, Connection> lacking = new HashMap<>();
@@ -134,7 +137,10 @@ final class Gossiping implements GossipService {
     gossip.subscribe(validator, new Topic(topic));
   }
 
-  /** Tells to how many subscribers; the library only tells whether to any. */
+  /**
+   * Returns the number of subscribers as an estimate, because the library only reports whether the
+   * message was sent to any peer.
+   */
   @Override
   public int publish(String topic, byte[] message) {
     int subscribers = subscribers(topic).size();
@@ -145,7 +151,7 @@ final class Gossiping implements GossipService {
           "publish");
       return Math.max(1, subscribers);
     } catch (IOException failure) {
-      // The second exception says that the stream to each subscriber is not open yet, or broken.
+      // NonCompleteException means that no subscriber had a working stream.
       if (failure.getCause() instanceof NoPeersForOutboundMessageException
           || failure.getCause() instanceof NonCompleteException) {
         return 0;
@@ -164,7 +170,10 @@ final class Gossiping implements GossipService {
         .collect(Collectors.toSet());
   }
 
-  /** The peers to which a gossip stream is open. A peer's subscriptions can arrive before that. */
+  /**
+   * Returns the peers to which a gossip stream is open. A peer's subscriptions can arrive before
+   * that stream opens.
+   */
   private Set<io.libp2p.core.PeerId> writable() {
     return answer(
         router.submitOnEventThread(
@@ -226,7 +235,7 @@ final class Gossiping implements GossipService {
 
   private static <T> T answer(CompletableFuture<T> answer) {
     try {
-      return Futures.await(answer, CALL_WAIT, "ask the gossip router");
+      return Futures.await(answer, CALL_WAIT, "query the gossip router");
     } catch (IOException failure) {
       throw new IllegalStateException("the gossip router failed", failure);
     }

@@ -10,14 +10,17 @@ import io.libp2p.core.mux.StreamMuxerProtocol;
 import java.util.List;
 
 /**
- * Builds hosts of the library. Its defaults would give a new ECDSA identity and the muxer mplex,
- * which has no flow control.
+ * Builds jvm-libp2p hosts. The library's defaults are overridden, because they would generate a new
+ * ECDSA identity and use mplex, which has no flow control.
  */
 final class Hosts {
-  /** Bytes that Yamux may hold for one connection; the gates of the streams are stricter. */
+  /**
+   * Maximum number of bytes that Yamux may buffer per connection. Each stream's {@link SendGate} is
+   * stricter.
+   */
   private static final int MAX_UNSENT = 64 << 20;
 
-  /** Streams that were opened and not answered yet, of one connection. */
+  /** Maximum number of unacknowledged streams per connection. */
   private static final int MAX_UNANSWERED = 256;
 
   private Hosts() {}

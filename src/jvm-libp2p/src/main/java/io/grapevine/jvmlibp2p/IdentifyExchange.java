@@ -15,8 +15,9 @@ import java.util.WeakHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Identify, which the library serves but does not ask for: every new connection is asked once. What
- * it says of itself would hold the configured ports; here it holds the real ones.
+ * Sends an Identify request on every new connection, because the library only answers such
+ * requests. It also supplies our Identify response, so that it lists the bound ports instead of the
+ * configured ones.
  */
 final class IdentifyExchange implements ConnectionHandler {
   private static final String PROTOCOL_VERSION = "ipfs/0.1.0";
@@ -37,12 +38,12 @@ final class IdentifyExchange implements ConnectionHandler {
     return identify;
   }
 
-  /** The name that the other end gives its software; empty if unknown. */
+  /** Returns the remote's agent version, or an empty string if it is unknown. */
   String agent(Connection connection) {
     return agents.getOrDefault(connection, "");
   }
 
-  /** Updates the addresses and protocols in the answer. */
+  /** Updates the addresses and protocols in our Identify response. */
   void refresh(Host host, List<Multiaddr> addresses) {
     List<String> protocols =
         host.getProtocols().stream()

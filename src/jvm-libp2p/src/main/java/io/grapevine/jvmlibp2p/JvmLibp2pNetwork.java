@@ -28,9 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A network on jvm-libp2p: TCP, Noise, Yamux, Identify, GossipSub 1.2. What the library does not
- * bound stays unbounded: connections, half-open handshakes, streams of protocols that are not
- * Grapevine's, and the router's queue.
+ * A {@link Swarm} on jvm-libp2p, with TCP, Noise, Yamux, Identify and GossipSub 1.2. The library
+ * does not limit connections, half-open handshakes, streams of non-Grapevine protocols or the
+ * router's queue, and neither does this adapter.
  */
 final class JvmLibp2pNetwork implements Swarm {
   private static final Logger LOG = LoggerFactory.getLogger(JvmLibp2pNetwork.class);
@@ -103,8 +103,8 @@ final class JvmLibp2pNetwork implements Swarm {
   }
 
   /**
-   * Returns the connection with a peer, and dials if there is none. Callers share a pending dial,
-   * since the library would open a connection for each of them.
+   * Returns the connection to a peer, dialling if necessary. Concurrent callers share one dial,
+   * because the library would otherwise open a connection for each of them.
    */
   private Connection dial(PeerId peer, List<Multiaddr> addresses, Duration limit)
       throws IOException {
@@ -131,7 +131,7 @@ final class JvmLibp2pNetwork implements Swarm {
       return host.getNetwork()
           .connect(Translations.peerId(peer), Translations.addresses(addresses));
     } catch (RuntimeException failure) {
-      // The library throws at once if a name does not resolve, or if it is closed.
+      // The library throws synchronously if a name does not resolve or the host is closed.
       return CompletableFuture.failedFuture(failure);
     }
   }
@@ -145,7 +145,8 @@ final class JvmLibp2pNetwork implements Swarm {
 
   @Override
   public void remember(PeerRecord peerRecord, Duration life) {
-    // Another peer could state the addresses of a third one. The own stack checks that at the dial.
+    // Filter the addresses, because a peer could advertise those of a third party. (The built-in
+    // stack performs this check at dial time instead.)
     List<Multiaddr> admitted = AddressScope.of(addresses).admitted(peerRecord.addresses());
     addressBook.remember(
         new PeerRecord(peerRecord.peerId(), peerRecord.sequence(), admitted), life);
@@ -154,7 +155,7 @@ final class JvmLibp2pNetwork implements Swarm {
   @Override
   public void register(ProtocolBinding binding) {
     if (!served.add(binding.protocolId())) {
-      throw new IllegalStateException(binding.protocolId() + " is served already");
+      throw new IllegalStateException(binding.protocolId() + " is already registered");
     }
     host.addProtocolHandler(new ServedProtocol(binding));
     identifyExchange.refresh(host, addresses);
@@ -185,7 +186,7 @@ final class JvmLibp2pNetwork implements Swarm {
     try {
       Futures.await(host.stop(), CLOSE_LIMIT, "stop");
     } catch (IOException late) {
-      LOG.warn("jvm-libp2p did not stop in order", late);
+      LOG.warn("jvm-libp2p did not stop cleanly", late);
     }
   }
 

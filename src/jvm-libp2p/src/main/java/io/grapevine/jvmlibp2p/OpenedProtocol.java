@@ -6,7 +6,9 @@ import io.libp2p.core.multistream.ProtocolBinding;
 import io.libp2p.core.multistream.ProtocolDescriptor;
 import java.util.concurrent.CompletableFuture;
 
-/** The asking end of a stream, whether or not the protocol is served here too. */
+/**
+ * The initiator side of a protocol, which works whether or not this host also serves the protocol.
+ */
 record OpenedProtocol(String id) implements ProtocolBinding<ChannelStream> {
   @Override
   public ProtocolDescriptor getProtocolDescriptor() {

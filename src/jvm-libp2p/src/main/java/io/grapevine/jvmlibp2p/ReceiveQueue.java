@@ -12,11 +12,12 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Bytes that came in and were not read. The library gives new credit for what it has delivered,
- * read or not, so the remote cannot be held back; a queue that is full is for the caller to act on.
+ * Buffers received bytes until they are read. The library grants new credit on delivery, whether or
+ * not the data has been read, so there is no backpressure. The caller must therefore handle a full
+ * queue.
  */
 final class ReceiveQueue extends InputStream {
-  /** Unread bytes of one stream. */
+  /** Maximum number of unread bytes per stream. */
   static final int MAX_BYTES = 8 << 20;
 
   private final ReentrantLock lock = new ReentrantLock();
@@ -34,9 +35,9 @@ final class ReceiveQueue extends InputStream {
   }
 
   /**
-   * Takes over bytes.
+   * Appends the bytes and takes ownership of the array.
    *
-   * @return false if there is no room for them
+   * @return false if the queue is full
    */
   boolean add(byte[] bytes) {
     lock.lock();
@@ -56,7 +57,7 @@ final class ReceiveQueue extends InputStream {
     }
   }
 
-  /** The remote sends no more. */
+  /** Signals that the remote has closed its write side. */
   void end() {
     lock.lock();
     try {
@@ -67,8 +68,11 @@ final class ReceiveQueue extends InputStream {
     }
   }
 
-  /** The stream is gone; harmless if it has ended in order before. */
-  void breakDown() {
+  /**
+   * Signals that the channel has closed. Reads then fail, unless the remote had already closed its
+   * write side.
+   */
+  void channelClosed() {
     lock.lock();
     try {
       if (!ended) {
@@ -81,7 +85,7 @@ final class ReceiveQueue extends InputStream {
     }
   }
 
-  /** This side wants neither what is there nor what comes. */
+  /** Discards buffered and future input, and makes reads fail. */
   void abandon() {
     lock.lock();
     try {
@@ -93,7 +97,7 @@ final class ReceiveQueue extends InputStream {
     }
   }
 
-  /** What is there and what comes is dropped. */
+  /** Discards buffered and future input, and makes reads return EOF. */
   void discard() {
     lock.lock();
     try {
@@ -152,7 +156,7 @@ final class ReceiveQueue extends InputStream {
     try {
       while (chunks.isEmpty() && !ended && !broken && !discarding) {
         if (left <= 0) {
-          throw new SocketTimeoutException("nothing to read within " + wait);
+          throw new SocketTimeoutException("read timed out after " + wait);
         }
         left = changed.awaitNanos(left);
       }

@@ -16,16 +16,16 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * The recurring work that the library leaves to its user: it redials the bootstrap peers, and
- * reopens lost gossip streams. Each bootstrap peer has its own virtual thread, so a dial that hangs
- * delays no other.
+ * Performs the periodic tasks that the library does not handle: redials the bootstrap peers and
+ * reopens lost gossip streams. Each bootstrap peer has its own virtual thread, so a hanging dial
+ * does not delay the others.
  */
 final class Reconnector implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Reconnector.class);
   private static final Duration DIAL_LIMIT = Duration.ofSeconds(10);
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
-  /** The pause after a failed dial doubles up to this. */
+  /** Upper bound of the backoff, which doubles after each failed dial. */
   private static final Duration MAX_BACKOFF = Duration.ofSeconds(16);
 
   private final List<Thread> threads = new ArrayList<>();
@@ -36,7 +36,7 @@ final class Reconnector implements AutoCloseable {
 
   /**
    * @param bootstrap addresses that end in a peer id; the host's own id is skipped, so that all
-   *     machines can have the same list
+   *     machines can use the same list
    * @param repairGossip a callback that is called once a second
    */
   synchronized void start(Swarm host, List<Multiaddr> bootstrap, Runnable repairGossip) {
@@ -62,22 +62,22 @@ final class Reconnector implements AutoCloseable {
 
   private static void redial(Swarm host, PeerId peer, List<Multiaddr> addresses)
       throws InterruptedException {
-    long pauseMillis = INTERVAL.toMillis();
+    long backoffMillis = INTERVAL.toMillis();
     while (true) {
       try {
         host.connect(peer, addresses, DIAL_LIMIT);
-        pauseMillis = INTERVAL.toMillis();
+        backoffMillis = INTERVAL.toMillis();
       } catch (IOException failed) {
-        boolean isFirst = pauseMillis == INTERVAL.toMillis();
+        boolean isFirst = backoffMillis == INTERVAL.toMillis();
         LOG.atLevel(isFirst && !Thread.currentThread().isInterrupted() ? Level.INFO : Level.DEBUG)
             .log(
-                "The peer at {} was not reached and will be tried again: {}",
+                "The peer at {} could not be reached and will be retried: {}",
                 addresses,
                 failed.getMessage());
-        pauseMillis = Math.min(2 * pauseMillis, MAX_BACKOFF.toMillis());
+        backoffMillis = Math.min(2 * backoffMillis, MAX_BACKOFF.toMillis());
       }
       // With jitter, two peers that list each other rarely dial at the same moment.
-      Thread.sleep(ThreadLocalRandom.current().nextLong(pauseMillis / 2, pauseMillis));
+      Thread.sleep(ThreadLocalRandom.current().nextLong(backoffMillis / 2, backoffMillis));
     }
   }
 
@@ -87,7 +87,7 @@ final class Reconnector implements AutoCloseable {
       try {
         repairGossip.run();
       } catch (RuntimeException failed) {
-        LOG.debug("The gossip streams were not checked this time", failed);
+        LOG.debug("Checking the gossip streams failed", failed);
       }
     }
   }

@@ -10,8 +10,8 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds a writer back while too much of what it wrote is still inside the library, which itself
- * takes everything and resets the stream when it has too much.
+ * Blocks a writer while too much of its data is still buffered in the library. The library applies
+ * no backpressure itself: it accepts every write, and resets the stream when its buffer overflows.
  */
 final class SendGate {
   static final Duration WAIT_DEFAULT = Duration.ofSeconds(30);
@@ -19,13 +19,13 @@ final class SendGate {
   private final int maxBytes;
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
-  private int underWay;
+  private int inFlight;
   private boolean broken;
   private boolean ending;
   private @Nullable Runnable whenEmpty;
   private volatile Duration wait = WAIT_DEFAULT;
 
-  /** At most so many bytes may be under way. */
+  /** Creates a gate that blocks writers while {@code maxBytes} or more are in flight. */
   SendGate(int maxBytes) {
     this.maxBytes = maxBytes;
   }
@@ -34,28 +34,31 @@ final class SendGate {
     wait = timeout;
   }
 
-  /** Waits for room, and takes it. */
-  void enter(int bytes) throws IOException {
+  /**
+   * Blocks until the data in flight is below the limit, and then adds the given number of bytes.
+   */
+  void acquire(int bytes) throws IOException {
     lock.lock();
     try {
-      awaitRoom();
+      awaitCapacity();
       if (ending) {
         throw new IOException("the stream is closed for writing");
       }
-      underWay += bytes;
+      inFlight += bytes;
     } finally {
       lock.unlock();
     }
   }
 
-  /** So many bytes have reached the socket. */
-  void left(int bytes) {
+  /** Records that the given number of bytes has been written to the socket. */
+  void release(int bytes) {
     Runnable next = null;
     lock.lock();
     try {
-      // Not below zero: the words of the negotiation leave as well, and never came in here.
-      underWay = Math.max(0, underWay - bytes);
-      if (underWay == 0) {
+      // Clamp at zero, because the bytes of the protocol negotiation are reported but never
+      // acquired.
+      inFlight = Math.max(0, inFlight - bytes);
+      if (inFlight == 0) {
         next = whenEmpty;
         whenEmpty = null;
       }
@@ -68,7 +71,7 @@ final class SendGate {
     }
   }
 
-  /** Takes no more; runs the action once, when everything has left. */
+  /** Rejects further writes, and runs the action once all data has been written to the socket. */
   void end(Runnable action) {
     boolean now;
     lock.lock();
@@ -77,7 +80,7 @@ final class SendGate {
         return;
       }
       ending = true;
-      now = underWay == 0;
+      now = inFlight == 0;
       if (!now) {
         whenEmpty = action;
       }
@@ -90,8 +93,8 @@ final class SendGate {
     }
   }
 
-  /** Nothing leaves any more. */
-  void breakDown() {
+  /** Marks the stream as broken, so that blocked and future writes fail. */
+  void fail() {
     lock.lock();
     try {
       broken = true;
@@ -102,12 +105,12 @@ final class SendGate {
     }
   }
 
-  private void awaitRoom() throws IOException {
+  private void awaitCapacity() throws IOException {
     long left = wait.toNanos();
     try {
-      while (underWay >= maxBytes && !broken && !ending) {
+      while (inFlight >= maxBytes && !broken && !ending) {
         if (left <= 0) {
-          throw new SocketTimeoutException("no room to write within " + wait);
+          throw new SocketTimeoutException("write timed out after " + wait);
         }
         left = changed.awaitNanos(left);
       }

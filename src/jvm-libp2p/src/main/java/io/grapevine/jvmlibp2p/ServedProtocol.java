@@ -12,7 +12,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The serving end of a protocol: a virtual thread per stream, so many streams per peer. */
+/**
+ * The responder side of a protocol. It serves each stream on a virtual thread, and limits the
+ * number of streams per peer.
+ */
 final class ServedProtocol implements io.libp2p.core.multistream.ProtocolBinding<Object> {
   private static final Logger LOG = LoggerFactory.getLogger(ServedProtocol.class);
 
@@ -33,12 +36,12 @@ final class ServedProtocol implements io.libp2p.core.multistream.ProtocolBinding
     Stream stream = (Stream) channel;
     PeerId peer = Translations.peerId(stream.remotePeerId());
     if (open.merge(peer, 1, Integer::sum) > binding.inboundStreamsPerPeer()) {
-      left(peer);
+      release(peer);
       LOG.debug("{} has too many streams of {}", peer, selected);
       var _ = stream.close();
       return CompletableFuture.failedFuture(new IOException("too many streams of " + selected));
     }
-    var _ = stream.closeFuture().whenComplete((_, _) -> left(peer));
+    var _ = stream.closeFuture().whenComplete((_, _) -> release(peer));
     ChannelStream served = ChannelStream.over(stream, selected);
     Thread.ofVirtual().name("jvm-libp2p-stream").start(() -> serve(served));
     return CompletableFuture.completedFuture(served);
@@ -49,12 +52,12 @@ final class ServedProtocol implements io.libp2p.core.multistream.ProtocolBinding
       binding.handler().handle(stream);
       stream.close();
     } catch (IOException | RuntimeException failure) {
-      LOG.debug("handler of {} gave up on {}", stream.protocol(), stream.remotePeer(), failure);
+      LOG.debug("handler of {} failed for {}", stream.protocol(), stream.remotePeer(), failure);
       stream.reset();
     }
   }
 
-  private void left(PeerId peer) {
+  private void release(PeerId peer) {
     open.computeIfPresent(peer, (_, count) -> count == 1 ? null : Integer.valueOf(count - 1));
   }
 }

@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 
-/** The same things in the words of both stacks. */
+/** Converts between the types of the built-in stack and those of jvm-libp2p. */
 final class Translations {
   private Translations() {}
 
@@ -19,7 +19,7 @@ final class Translations {
     try {
       return PeerId.decode(theirs.getBytes());
     } catch (MalformedException impossible) {
-      throw new IllegalStateException("a peer id that the handshake proved is sound", impossible);
+      throw new IllegalStateException("cannot decode an authenticated peer id", impossible);
     }
   }
 
@@ -27,7 +27,7 @@ final class Translations {
     return new io.libp2p.core.PeerId(ours.toBytes());
   }
 
-  /** The identity itself, not a new one. */
+  /** Converts this peer's existing key pair to the library's private key type. */
   static PrivKey privateKey(KeyPair keyPair) {
     return KeyKt.unmarshalPrivateKey(keyPair.encodedPrivateKey());
   }
@@ -36,11 +36,11 @@ final class Translations {
     try {
       return Multiaddr.decode(theirs.serialize()).withoutPeer();
     } catch (MalformedException unknown) {
-      throw new IllegalStateException("an address in use can be read: " + theirs, unknown);
+      throw new IllegalStateException("cannot decode the address " + theirs, unknown);
     }
   }
 
-  /** Those at which the library can dial. */
+  /** Converts the addresses that the library can dial, and skips the others. */
   static io.libp2p.core.multiformats.Multiaddr[] addresses(Collection<Multiaddr> ours) {
     return ours.stream()
         .map(Multiaddr::withoutPeer)
@@ -49,7 +49,7 @@ final class Translations {
         .toArray(io.libp2p.core.multiformats.Multiaddr[]::new);
   }
 
-  /** What the library has bound. */
+  /** Converts the library's bound listen addresses to socket addresses. */
   static List<InetSocketAddress> sockets(Collection<io.libp2p.core.multiformats.Multiaddr> bound) {
     List<InetSocketAddress> sockets = new ArrayList<>();
     for (io.libp2p.core.multiformats.Multiaddr theirs : bound) {

@@ -1,12 +1,13 @@
 /**
- * A second stack for {@link io.grapevine.network.PeerNetwork}, on the library jvm-libp2p: {@link
- * io.grapevine.jvmlibp2p.JvmLibp2pProvider}. It is compiled by the Maven profile of that name only.
+ * An alternative stack for {@link io.grapevine.network.PeerNetwork}, based on the jvm-libp2p
+ * library. Its entry point is {@link io.grapevine.jvmlibp2p.JvmLibp2pProvider}. It is built only
+ * with the Maven profile {@code jvm-libp2p}.
  *
- * <p>{@code ChannelStream} makes a blocking stream of a Netty channel: {@code ReceiveQueue} holds
- * what came in, {@code SendGate} holds the writer back, told by {@code FrameWatch} what has left.
- * {@code ServedProtocol} and {@code OpenedProtocol} are the two ends of a negotiation; {@code
- * Gossiping} is publish and subscribe; {@code AddressBook} remembers addresses of other peers;
- * {@code Reconnector} redials the bootstrap peers.
+ * <p>{@code ChannelStream} adapts a Netty channel to a blocking stream: {@code ReceiveQueue}
+ * buffers the input, and {@code SendGate} blocks the writer until {@code FrameWatch} reports that
+ * earlier data has been sent. {@code ServedProtocol} and {@code OpenedProtocol} are the two sides
+ * of a protocol negotiation. {@code Gossiping} implements publish and subscribe, {@code
+ * AddressBook} stores other peers' addresses, and {@code Reconnector} redials the bootstrap peers.
  */
 @NullMarked
 package io.grapevine.jvmlibp2p;

@@ -25,22 +25,23 @@ import tools.jackson.core.filter.TokenFilter;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Asks a language model of this machine. The payload is the path and the body of a request to
- * OpenAI's API, as in a line of its batch files. The result is the model server's answer.
+ * Sends a request to a language model on this machine. The payload contains the path and body of an
+ * OpenAI API request, like a line of an OpenAI batch file. The result is the model server's
+ * response.
  *
- * <p>Jobs require the attribute {@code model}. For each model the worker has as many slots as its
- * servers answer requests at once, so further requests wait at their requester.
+ * <p>Jobs require the attribute {@code model}. A worker accepts only as many jobs for a model as
+ * its servers can process concurrently. Additional jobs stay queued at their requester.
  */
 public final class InferenceHandler implements ReadinessReporter, PayloadInspector {
   /** Name of the work type. */
   public static final WorkType TYPE = new WorkType("inference");
 
-  /** Most requests at once for all models together. */
+  /** Maximum number of concurrent requests across all models. */
   private static final int CONCURRENCY = 64;
 
   private static final String MODEL = "model";
   private static final Readiness NO_SERVER =
-      Readiness.unequipped("no model server with a model answers here");
+      Readiness.unequipped("no model server with a model is running on this machine");
 
   private static final String SCHEMA =
       """
@@ -49,11 +50,11 @@ public final class InferenceHandler implements ReadinessReporter, PayloadInspect
         "required": ["url", "body"],
         "properties": {
           "url": {
-            "description": "The path of the call.",
+            "description": "The path of the API endpoint.",
             "enum": ["/v1/chat/completions", "/v1/completions", "/v1/responses", "/v1/embeddings", "/v1/rerank"]
           },
           "body": {
-            "description": "The request, with its model, as the API of the call defines it.",
+            "description": "The request body as defined by that endpoint, including the model.",
             "type": "object",
             "required": ["model"],
             "properties": {
@@ -64,7 +65,7 @@ public final class InferenceHandler implements ReadinessReporter, PayloadInspect
               },
               "stream": {
                 "enum": [false, null],
-                "errorMessage": {"enum": "must be left out, because a job has one whole result"}
+                "errorMessage": {"enum": "must be left out, because a job's result cannot be streamed"}
               }
             }
           }
@@ -75,7 +76,7 @@ public final class InferenceHandler implements ReadinessReporter, PayloadInspect
   private final List<ModelServer> servers;
   private final boolean isEnabled;
 
-  /** A server that has the wanted model. */
+  /** A server that provides the requested model. */
   private record Candidate(ModelServer server, ServerState state, Model model) {
     double load() {
       return (double) server.running.get() / state.slots();
@@ -83,7 +84,7 @@ public final class InferenceHandler implements ReadinessReporter, PayloadInspect
   }
 
   /**
-   * @param isEnabled whether this machine's worker offers the type
+   * @param isEnabled whether this machine's worker offers this work type
    */
   InferenceHandler(List<ModelServer> servers, boolean isEnabled) {
     this.servers = List.copyOf(servers);
@@ -97,7 +98,7 @@ public final class InferenceHandler implements ReadinessReporter, PayloadInspect
 
   @Override
   public String description() {
-    return "Asks a language model: chat, completions, embeddings and reranking.";
+    return "Calls a language model: chat, completions, embeddings and reranking.";
   }
 
   @Override
@@ -129,7 +130,7 @@ public final class InferenceHandler implements ReadinessReporter, PayloadInspect
 
   @Override
   public Requirements requirements(Content payload) {
-    // Images can make a payload large, so it is read up to the model only.
+    // Images can make a payload large, so stop parsing once the model name is found.
     try (JsonParser parser =
         new FilteringParserDelegate(
             JsonMapper.shared().createParser(payload.bytes().stream()),
@@ -162,7 +163,7 @@ public final class InferenceHandler implements ReadinessReporter, PayloadInspect
   private Readiness readinessFor(String model) {
     List<Candidate> candidates = candidates(model);
     if (candidates.isEmpty()) {
-      return Readiness.READY; // The worker refuses, and names the missing attribute.
+      return Readiness.READY; // The worker will refuse the job: it lacks the attribute.
     }
     int slots = candidates.stream().mapToInt(it -> it.state().slots()).sum();
     return new Readiness(Attributes.of(Map.of(MODEL, model)))
@@ -192,13 +193,15 @@ public final class InferenceHandler implements ReadinessReporter, PayloadInspect
   }
 
   /**
-   * Counts a request at the least loaded server. The lock lets each request see those before it.
+   * Picks the least loaded server and increments its request count. Synchronized so that concurrent
+   * requests do not all pick the same server.
    */
   private synchronized Candidate reserve(String model) {
     Candidate chosen =
         candidates(model).stream()
             .min(Comparator.comparingDouble(Candidate::load))
-            .orElseThrow(() -> WorkFailedException.deferred("no server here has " + model));
+            .orElseThrow(
+                () -> WorkFailedException.deferred("no model server on this machine has " + model));
     chosen.server().running.incrementAndGet();
     return chosen;
   }

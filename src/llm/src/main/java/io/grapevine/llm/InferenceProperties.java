@@ -14,15 +14,15 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * Settings of {@code inference}.
+ * Settings of the {@code inference} work type.
  *
- * @param servers addresses at which this worker looks for model servers, such as
- *     http://ollama:11434; by default the usual ports of Ollama, llama.cpp, LM Studio and vLLM on
- *     this machine. Empty means that this worker offers no models
- * @param key API key that the named model servers need
- * @param slots requests that a model answers at once, for servers that do not report it, such as
- *     Ollama and LM Studio; by default the variable OLLAMA_NUM_PARALLEL, or else 1
- * @param aliases further names for models of this machine, each as ALIAS=MODEL
+ * @param servers URLs at which this worker looks for model servers, such as http://ollama:11434;
+ *     defaults to the standard ports of Ollama, llama.cpp, LM Studio and vLLM on this machine. If
+ *     empty, this worker offers no models
+ * @param key API key for the explicitly configured model servers
+ * @param slots number of concurrent requests per model, for servers that do not report it, such as
+ *     Ollama and LM Studio; defaults to the environment variable OLLAMA_NUM_PARALLEL, or 1
+ * @param aliases additional names for this machine's models, each as ALIAS=MODEL
  */
 @ConfigurationProperties("grapevine.inference")
 public record InferenceProperties(
@@ -34,15 +34,15 @@ public record InferenceProperties(
   private static final String LLAMA_CPP = "http://127.0.0.1:8080";
   private static final String LM_STUDIO = "http://127.0.0.1:1234";
   private static final String VLLM = "http://127.0.0.1:8000";
-  private static final List<String> USUAL = List.of(OLLAMA, LLAMA_CPP, LM_STUDIO, VLLM);
+  private static final List<String> DEFAULT_SERVERS = List.of(OLLAMA, LLAMA_CPP, LM_STUDIO, VLLM);
 
   private static final Pattern KEY = Pattern.compile("[!-~]+");
   private static final Pattern COUNT = Pattern.compile("[1-9][0-9]{0,3}");
 
   /**
-   * The addresses.
+   * Returns the parsed server URLs.
    *
-   * @throws StartupException if one is not a URL
+   * @throws StartupException if an entry is not a valid URL
    */
   public List<HttpUrl> urls() {
     List<HttpUrl> urls = new ArrayList<>();
@@ -59,32 +59,32 @@ public record InferenceProperties(
   }
 
   /**
-   * The key for all servers; null if there is none. Any program can listen at the usual ports, so
-   * it is for named servers only.
+   * Returns the API key for all servers, or null if none is set. A key requires explicitly
+   * configured servers, because any program could be listening on the default ports.
    *
-   * @throws StartupException if it is malformed, or no server is named
+   * @throws StartupException if the key is malformed, or no server is configured
    */
   public @Nullable String keyForServers() {
     if (key == null || key.isBlank()) {
       return null;
     }
-    if (servers.equals(USUAL)) {
+    if (servers.equals(DEFAULT_SERVERS)) {
       throw new StartupException(
           "grapevine.inference.key is set without grapevine.inference.servers; set the address of"
-              + " the model server that gets the key");
+              + " the model server that requires the key");
     }
     if (!KEY.matcher(key.strip()).matches()) {
       throw new StartupException(
-          "grapevine.inference.key has a space or another character that no API key has");
+          "grapevine.inference.key must contain only printable ASCII characters, without spaces");
     }
     return key.strip();
   }
 
   /**
-   * The slots of a server that does not report them.
+   * Returns the number of slots to assume for a server that does not report it.
    *
-   * @param parallel the value of OLLAMA_NUM_PARALLEL. It belongs to another program, so a value
-   *     that is no count is ignored
+   * @param parallel the value of OLLAMA_NUM_PARALLEL. The variable belongs to Ollama, so an invalid
+   *     value is ignored rather than rejected
    */
   public int slotsOr(String parallel) {
     if (slots == null) {
@@ -94,9 +94,9 @@ public record InferenceProperties(
   }
 
   /**
-   * The aliases, each with the name of its model.
+   * Returns a map from each alias to its model name.
    *
-   * @throws StartupException if one is malformed
+   * @throws StartupException if an alias is malformed
    */
   public Map<String, String> modelsByAlias() {
     Map<String, String> models = new HashMap<>();
@@ -104,7 +104,7 @@ public record InferenceProperties(
       String[] names = alias.split("=", 2);
       if (names.length < 2 || !ModelNames.isName(names[0]) || !ModelNames.isName(names[1])) {
         throw new StartupException(
-            "grapevine.inference.aliases has '%s'; write ALIAS=MODEL, without spaces"
+            "grapevine.inference.aliases has the invalid entry '%s'; write ALIAS=MODEL, without spaces"
                 .formatted(alias));
       }
       models.put(names[0], names[1]);
@@ -112,7 +112,7 @@ public record InferenceProperties(
     return models;
   }
 
-  /** Without the key. */
+  /** Omits the API key. */
   @Override
   public String toString() {
     return "grapevine.inference with the servers " + servers;

@@ -26,7 +26,7 @@ public class LlmAutoConfiguration {
     String key = properties.keyForServers();
     int slots = properties.slotsOr(environment.getProperty("OLLAMA_NUM_PARALLEL", ""));
     Map<String, String> aliases = properties.modelsByAlias();
-    Executor background = look -> Thread.ofVirtual().name("grapevine-models").start(look);
+    Executor background = probe -> Thread.ofVirtual().name("grapevine-models").start(probe);
     List<ModelServer> servers =
         properties.urls().stream()
             .map(

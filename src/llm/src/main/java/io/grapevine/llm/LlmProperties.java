@@ -4,10 +4,10 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * The switch of the work type {@code inference}.
+ * Enables or disables the work type {@code inference}.
  *
- * @param enabled whether the worker of this machine offers its language models to the network; a
- *     requester accepts such jobs in any case
+ * @param enabled whether this machine's worker offers its language models to the network; a
+ *     requester accepts such jobs regardless of this setting
  */
 @ConfigurationProperties("grapevine.llm")
 public record LlmProperties(@DefaultValue("false") boolean enabled) {}

@@ -1,9 +1,10 @@
 package io.grapevine.llm;
 
 /**
- * A language model of a server.
+ * A language model provided by a model server.
  *
  * @param name the name by which the server knows it, such as {@code llama3.2:3b}
- * @param identity the same for all names of this model: the digest of its file, or else its name
+ * @param identity an identifier shared by all names of this model: the digest of its file if known,
+ *     otherwise its name
  */
 record Model(String name, String identity) {}

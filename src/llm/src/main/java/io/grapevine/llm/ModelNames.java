@@ -5,8 +5,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The rule by which servers' names mean the same model. It is cautious: it ignores spelling, but no
- * word or number, since {@code 3b} and {@code 3b-instruct} may be different models.
+ * Decides whether two names refer to the same model. Matching is conservative: it ignores case and
+ * separators, but not words or numbers, since {@code 3b} and {@code 3b-instruct} may be different
+ * models.
  */
 final class ModelNames {
   private static final Pattern NAME = Pattern.compile("[!-~]{1,200}");
@@ -14,8 +15,11 @@ final class ModelNames {
   private static final Pattern FILE = Pattern.compile("^(?:.*[/\\\\])?(.+)\\.gguf$");
   private static final Pattern PART = Pattern.compile("-00001-of-[0-9]{5}$");
 
-  /** As in qwen/qwen3. Another publisher may have changed the model. */
-  private static final Pattern MAKER = Pattern.compile("^([a-z-]+)/(?=\\1)");
+  /**
+   * Matches a publisher prefix that the model name repeats, as in {@code qwen/qwen3}. Other
+   * prefixes are kept, because they indicate a third party that may have modified the model.
+   */
+  private static final Pattern PUBLISHER = Pattern.compile("^([a-z-]+)/(?=\\1)");
 
   private static final Pattern SEPARATOR = Pattern.compile("[-_:@]+|\\.(?=[a-z])");
   private static final Pattern BEFORE_NUMBER = Pattern.compile("(?<=[a-z])-(?=[0-9])");
@@ -29,19 +33,22 @@ final class ModelNames {
     return NAME.matcher(text).matches();
   }
 
-  /** The name in lower case, and without the tag latest. */
+  /** Returns the name in lower case, without a trailing {@code :latest}. */
   static String plain(String name) {
     return LATEST.matcher(name.toLowerCase(Locale.ROOT)).replaceFirst("");
   }
 
-  /** One text for all spellings of a name. */
+  /** Returns a canonical key that is the same for all spellings of a model name. */
   static String key(String name) {
     String key = FILE.matcher(plain(name)).replaceFirst("$1");
-    key = MAKER.matcher(PART.matcher(key).replaceFirst("")).replaceFirst("");
+    key = PUBLISHER.matcher(PART.matcher(key).replaceFirst("")).replaceFirst("");
     return BEFORE_NUMBER.matcher(SEPARATOR.matcher(key).replaceAll("-")).replaceAll("");
   }
 
-  /** The keys that a model answers to: a client that names no quantization accepts each. */
+  /**
+   * Returns the keys that match a model: with and without its quantization suffix, because a client
+   * that specifies no quantization accepts any.
+   */
   static Stream<String> keysOf(String name) {
     String key = key(name);
     return Stream.of(key, QUANTIZATION.matcher(key).replaceFirst("")).distinct();

@@ -13,18 +13,18 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * A request of a client.
+ * A client's request to a language model.
  *
- * @param url the path at the model server
- * @param model the name of the model, as the client knows it
+ * @param url the request path on the model server
+ * @param model the model name that the client used
  */
 record ModelRequest(String url, ObjectNode body, String model) {
 
   /**
-   * Reads a payload that satisfies the schema.
+   * Parses a payload that matches the schema.
    *
-   * @throws WorkFailedException (permanent) if it names an image or a tool at another address: the
-   *     model server would call it, even in a private network
+   * @throws WorkFailedException (permanent) if it refers to an image or tool by a remote URL, which
+   *     the model server would fetch even from a private network (SSRF)
    */
   static ModelRequest of(JsonNode payload) {
     ObjectNode body = (ObjectNode) payload.path("body");
@@ -32,13 +32,13 @@ record ModelRequest(String url, ObjectNode body, String model) {
         || Stream.of("messages", "input", "system", "tools", "query", "documents")
             .anyMatch(member -> hasRemotePart(body.path(member)))) {
       throw WorkFailedException.badInput(
-          "workers call no other addresses for a request; send images as data: URLs");
+          "remote URLs are not allowed in a request; send images as data: URLs");
     }
     return new ModelRequest(
         payload.path("url").stringValue(""), body, body.path("model").stringValue(""));
   }
 
-  /** Looks at a part, or a list of them, and at the parts within. */
+  /** Recursively checks whether a message part, or a list of parts, refers to a remote URL. */
   private static boolean hasRemotePart(JsonNode part) {
     if (part.isArray()) {
       return part.valueStream().anyMatch(ModelRequest::hasRemotePart);
@@ -57,12 +57,13 @@ record ModelRequest(String url, ObjectNode body, String model) {
     return false;
   }
 
-  /** The body for a server that has the model, under the name that it has there. */
+  /** Returns the request body for the given server, using that server's name for the model. */
   HttpEntity bodyFor(ServerState server) {
-    // Ollama reads names in any case, and the last one counts.
+    // Ollama matches JSON keys case-insensitively and uses the last match, so "model" must come
+    // last.
     ObjectNode sent = body.objectNode().setAll(body).remove(List.of("model"));
     sent.put("model", server.find(model).orElseThrow().name());
-    // Ollama knows only the older name.
+    // Ollama supports only the older field, max_tokens.
     if (server.isOllama() && body.hasNonNull("max_completion_tokens")) {
       sent.set("max_tokens", body.path("max_completion_tokens"));
     }

@@ -16,12 +16,13 @@ import org.apache.hc.core5.http.HttpEntity;
 import tools.jackson.databind.JsonNode;
 
 /**
- * A model server of this machine. It turns the server's errors into failures of jobs. Thread-safe.
+ * A model server used by this worker. Translates the server's errors into job failures.
+ * Thread-safe.
  */
 final class ModelServer {
   private static final Set<Integer> KEY_REFUSED = Set.of(401, 403);
 
-  /** The statuses with which an HTTP server refuses a path or method that it does not know. */
+  /** The HTTP statuses that indicate an unknown path or an unsupported method. */
   private static final Set<Integer> NO_ROUTE = Set.of(404, 405, 501);
 
   /** The number of requests in progress, for all models together. */
@@ -37,19 +38,19 @@ final class ModelServer {
     this.client = client;
     this.watch =
         new ServerWatch(
-            client.toString(), client::look, client::abortAll, background, System::nanoTime);
+            client.toString(), client::probe, client::abortAll, background, System::nanoTime);
   }
 
-  /** What the server offers; empty if it is not there. Never waits. */
+  /** Returns the last known state of the server, or empty if it is unavailable. Never blocks. */
   Optional<ServerState> state() {
     return watch.state();
   }
 
   /**
-   * Posts a request, and returns the server's answer.
+   * Posts a request and returns the server's response.
    *
-   * @throws WorkFailedException if there is none; it is final only if the server rejects the
-   *     request
+   * @throws WorkFailedException if the request fails; the failure is permanent only if the server
+   *     rejects the request as invalid
    */
   WorkResult post(String path, HttpEntity body, WorkContext job) throws InterruptedException {
     EndpointResponse response;
@@ -60,7 +61,7 @@ final class ModelServer {
     } catch (IOException fault) {
       watch.failed();
       String detail = "the model server " + BoundedHttpClient.describe(fault);
-      // A server that refuses the connection has done nothing, and may be back soon.
+      // A refused connection means that no work was done, and the server may be back soon.
       throw fault instanceof ConnectException
           ? WorkFailedException.deferred(detail)
           : WorkFailedException.retryable(detail);
@@ -72,22 +73,24 @@ final class ModelServer {
       throw failure(response);
     }
     if (!response.content().isJson()) {
-      throw WorkFailedException.retryable("the model server sent no JSON");
+      throw WorkFailedException.retryable("the model server's response is not JSON");
     }
     return new WorkResult(response.content());
   }
 
   private static WorkFailedException failure(EndpointResponse response) {
     if (KEY_REFUSED.contains(response.status())) {
-      // The server's text may quote the key.
-      return onlyElsewhere(
-          "the model server answered %s: it needs another grapevine.inference.key at this worker"
+      // Omit the server's error message, which may quote the API key.
+      return retryOnOtherWorker(
+          "the model server answered %s: set a valid grapevine.inference.key on this worker"
               .formatted(response.status()));
     }
     JsonNode error = response.json().path("error");
-    // A known call for an unknown model gives 404 too, but with an error in the form of the API.
+    // An unknown model on a supported endpoint also returns 404, but with an OpenAI-style error
+    // body.
     if (NO_ROUTE.contains(response.status()) && error.isMissingNode()) {
-      return onlyElsewhere("its model server does not have this call; another kind of server may");
+      return retryOnOtherWorker(
+          "its model server does not support this endpoint; a different model server might");
     }
     String message = error.path("message").stringValue(response.error().orElse("without a reason"));
     return response.isRetryable()
@@ -96,8 +99,11 @@ final class ModelServer {
         : WorkFailedException.badInput(message);
   }
 
-  /** The same request would fail here again, so only other machines get it. */
-  private static WorkFailedException onlyElsewhere(String detail) {
+  /**
+   * Creates a failure that is retried on other workers only, because the request would fail here
+   * again.
+   */
+  private static WorkFailedException retryOnOtherWorker(String detail) {
     return WorkFailedException.unreachable(detail).after(Failure.MAX_RETRY_AFTER);
   }
 }

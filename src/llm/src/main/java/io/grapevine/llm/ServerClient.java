@@ -26,16 +26,18 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.MissingNode;
 
-/** Asks one model server what it offers, and sends it requests. Thread-safe. */
+/** HTTP client for one model server: lists its models and sends it requests. Thread-safe. */
 final class ServerClient {
-  /** The most models of one server that are offered. */
+  /** Maximum number of models offered per server. */
   private static final int MAX_MODELS = 64;
 
-  /** Slots of servers that answer many requests in one batch. */
+  /**
+   * Number of slots assumed for servers that batch concurrent requests, such as vLLM and SGLang.
+   */
   static final int BATCH_SLOTS = 32;
 
-  private static final Duration LIMIT = Duration.ofSeconds(5);
-  private static final int MAX_ANSWER_SIZE = 4 << 20;
+  private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(5);
+  private static final int MAX_RESPONSE_SIZE = 4 << 20;
 
   private static final Logger LOG = LoggerFactory.getLogger(ServerClient.class);
 
@@ -47,16 +49,15 @@ final class ServerClient {
   private final Set<HttpUriRequestBase> open = ConcurrentHashMap.newKeySet();
   private volatile boolean isKeyMissing;
 
-  /** The server answers neither a request nor any question. */
+  /** Thrown when a request is aborted because the server has stopped responding, even to probes. */
   static final class HangException extends IOException {}
 
   /**
-   * @param url the URL of the server; a path {@code /v1} at its end, as OpenAI's clients want it,
-   *     is dropped
+   * @param url the server's URL; a trailing {@code /v1}, which OpenAI clients expect, is removed
    * @param key the API key that the server needs, or null if it needs none
    * @param defaultSlots the number of concurrent requests to assume if the server does not report
    *     it
-   * @param aliases further names, each with the name of its model
+   * @param aliases a map from each alias to its model name
    */
   ServerClient(
       BoundedHttpClient client,
@@ -71,7 +72,7 @@ final class ServerClient {
     this.base = url.toString().replaceFirst("(/v1)?/*$", "");
   }
 
-  /** Posts a body to a path, or gets the path if there is none. */
+  /** Sends a POST request to the path, or a GET request if {@code body} is null. */
   <T> T send(
       String path, @Nullable HttpEntity body, Duration limit, HttpClientResponseHandler<T> reader)
       throws IOException, InterruptedException {
@@ -95,7 +96,7 @@ final class ServerClient {
     }
   }
 
-  /** Ends all open requests with a {@link HangException}. */
+  /** Aborts all in-flight requests, which then throw a {@link HangException}. */
   void abortAll() {
     for (HttpUriRequestBase request : List.copyOf(open)) {
       open.remove(request);
@@ -103,8 +104,8 @@ final class ServerClient {
     }
   }
 
-  /** Asks the server, as a {@link ServerWatch.Probe}. */
-  @Nullable ServerState look(@Nullable ServerState before)
+  /** Queries the server for its models and slots. Used as a {@link ServerWatch.Probe}. */
+  @Nullable ServerState probe(@Nullable ServerState before)
       throws IOException, InterruptedException {
     boolean isOllama =
         before == null ? get("/api/version").path("version").isString() : before.isOllama();
@@ -115,11 +116,11 @@ final class ServerClient {
     SortedMap<String, Model> models = new TreeMap<>();
     for (JsonNode entry : list) {
       String name = entry.path(isOllama ? "name" : "id").stringValue("");
-      // Ollama lists models that run at its makers, too; prompts must not leave the network.
+      // Skip Ollama's cloud-hosted models, because prompts must not leave the network.
       if (ModelNames.isName(name) && !entry.has("remote_host") && models.size() < MAX_MODELS) {
         Model model = new Model(name, entry.path("digest").stringValue(name));
         models.put(name, model);
-        // The other names that llama.cpp gives to its model.
+        // llama.cpp can list aliases for its model.
         for (JsonNode alias : entry.path("aliases")) {
           if (ModelNames.isName(alias.stringValue("")) && models.size() < MAX_MODELS) {
             models.put(alias.stringValue(""), model);
@@ -145,18 +146,24 @@ final class ServerClient {
     };
   }
 
-  /** The JSON at a path; missing if the server has none there. */
+  /**
+   * Fetches the JSON at the given path, or returns a missing node if the server does not provide
+   * it.
+   */
   private JsonNode get(String path) throws IOException, InterruptedException {
-    return send(path, null, LIMIT, this::read);
+    return send(path, null, PROBE_TIMEOUT, this::read);
   }
 
   private JsonNode read(ClassicHttpResponse response) throws IOException {
     int status = response.getCode();
-    // Grapevine has the same usual port as llama.cpp, and answers with a problem (RFC 9457).
+    // Grapevine and llama.cpp both default to port 8080. Recognize a Grapevine peer by its problem
+    // details response (RFC 9457).
     boolean isPeer = Responses.header(response, HttpHeaders.CONTENT_TYPE).contains("problem+json");
     if (status == 401 && !isKeyMissing && !isPeer) {
       isKeyMissing = true;
-      LOG.info("{} wants another key. If it is a model server, set grapevine.inference.key", base);
+      LOG.info(
+          "{} requires a valid API key. If it is a model server, set grapevine.inference.key",
+          base);
     }
     if (status != 200 && status < 500) {
       return MissingNode.getInstance();
@@ -166,13 +173,13 @@ final class ServerClient {
       throw new IOException("the server answered " + status);
     }
     try {
-      return JsonMapper.shared().readTree(Responses.body(response, MAX_ANSWER_SIZE));
+      return JsonMapper.shared().readTree(Responses.body(response, MAX_RESPONSE_SIZE));
     } catch (JacksonException other) {
       return MissingNode.getInstance();
     }
   }
 
-  /** The address, for logs. */
+  /** Returns the base URL, for logging. */
   @Override
   public String toString() {
     return base;

@@ -13,108 +13,119 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Follows what one model server offers. It looks only when {@link #state} is called, and in the
- * background: there is no thread to stop, and no call waits. Thread-safe.
+ * Tracks the state of one model server. Probes run in the background and are triggered by calls to
+ * {@link #state}, so there is no polling thread to stop and callers never block. Thread-safe.
  */
 final class ServerWatch {
-  /** Between two looks. */
+  /** Default interval between probes. */
   static final Duration INTERVAL = Duration.ofSeconds(5);
 
-  /** Between two looks at a server that may be starting again, for which requests wait. */
+  /**
+   * Shorter probe interval for a server that may be restarting, because jobs are waiting for it.
+   */
   static final Duration STARTING_INTERVAL = Duration.ofSeconds(1);
 
-  /** Between two looks at a program that is no model server; it may log each of them. */
+  /**
+   * Longer probe interval for a program that is not a model server, because it may log every probe.
+   */
   static final Duration OTHER_INTERVAL = Duration.ofMinutes(1);
 
-  /** A server may be busy, so it hangs only after some looks in a row without an answer. */
-  static final int MAX_SILENCES = 3;
+  /**
+   * Number of consecutive probe timeouts after which a server is considered hung rather than busy.
+   */
+  static final int MAX_CONSECUTIVE_TIMEOUTS = 3;
 
   private static final Logger LOG = LoggerFactory.getLogger(ServerWatch.class);
 
   private final String server;
   private final Probe probe;
-  private final Runnable hangs;
+  private final Runnable onHang;
   private final Executor executor;
   private final LongSupplier nanoTime;
-  private final AtomicInteger silences = new AtomicInteger();
+  private final AtomicInteger consecutiveTimeouts = new AtomicInteger();
   private @Nullable ServerState state;
-  private boolean isLooking;
-  private volatile boolean wasThere;
-  private long nextLook;
+  private boolean isProbing;
+  private volatile boolean wasAvailable;
+  private long nextProbe;
 
-  /** Looks at a server. */
+  /** Queries a server's state. */
   @FunctionalInterface
   interface Probe {
     /**
-     * Asks the server.
+     * Returns the server's current state.
      *
-     * @param before what the server offered at the previous probe, or null if it was not there
-     * @return what the server offers now, or null if the program at that address is not a model
-     *     server
+     * @param before the result of the previous probe, or null if the server was unavailable
+     * @return the current state, or null if the program at that address is not a model server
      */
-    @Nullable ServerState look(@Nullable ServerState before)
+    @Nullable ServerState probe(@Nullable ServerState before)
         throws IOException, InterruptedException;
   }
 
   /**
    * @param server the address of the server, for the log
-   * @param hangs a callback that runs when the server takes connections, but has long been silent
+   * @param onHang called when the server accepts connections but repeatedly fails to respond
    */
   ServerWatch(
-      String server, Probe probe, Runnable hangs, Executor executor, LongSupplier nanoTime) {
+      String server, Probe probe, Runnable onHang, Executor executor, LongSupplier nanoTime) {
     this.server = server;
     this.probe = probe;
-    this.hangs = hangs;
+    this.onHang = onHang;
     this.executor = executor;
     this.nanoTime = nanoTime;
-    this.nextLook = nanoTime.getAsLong();
+    this.nextProbe = nanoTime.getAsLong();
   }
 
-  /** What the server offers; empty if it is not there. */
+  /**
+   * Returns the last known state, or empty if the server is unavailable. Starts a probe if one is
+   * due.
+   */
   synchronized Optional<ServerState> state() {
-    if (!isLooking && nanoTime.getAsLong() - nextLook >= 0) {
-      isLooking = true;
+    if (!isProbing && nanoTime.getAsLong() - nextProbe >= 0) {
+      isProbing = true;
       ServerState before = state;
-      executor.execute(() -> look(before));
+      executor.execute(() -> runProbe(before));
     }
     return Optional.ofNullable(state);
   }
 
-  private void look(@Nullable ServerState before) {
+  private void runProbe(@Nullable ServerState before) {
     ServerState found = null;
     Duration interval = INTERVAL;
     try {
-      found = probe.look(before);
-      interval = found == null && !wasThere ? OTHER_INTERVAL : INTERVAL;
-      silences.set(0);
+      found = probe.probe(before);
+      interval = found == null && !wasAvailable ? OTHER_INTERVAL : INTERVAL;
+      consecutiveTimeouts.set(0);
     } catch (ExchangeTimeoutException | SocketTimeoutException silent) {
-      if (silences.incrementAndGet() >= MAX_SILENCES) {
-        hangs.run();
+      if (consecutiveTimeouts.incrementAndGet() >= MAX_CONSECUTIVE_TIMEOUTS) {
+        onHang.run();
       }
     } catch (IOException fault) {
-      // A server that has closed its port may still finish its requests.
-      interval = wasThere ? STARTING_INTERVAL : INTERVAL;
+      // Do not abort in-flight requests: a server that has closed its port may still complete them.
+      interval = wasAvailable ? STARTING_INTERVAL : INTERVAL;
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
     } finally {
-      looked(found, interval);
+      recordProbe(found, interval);
     }
   }
 
-  private synchronized void looked(@Nullable ServerState next, Duration interval) {
-    isLooking = false;
-    nextLook = nanoTime.getAsLong() + interval.toNanos();
+  private synchronized void recordProbe(@Nullable ServerState next, Duration interval) {
+    isProbing = false;
+    nextProbe = nanoTime.getAsLong() + interval.toNanos();
     if (next != null && state == null) {
       LOG.info("Found a model server at {} with {}", server, next.models().keySet());
     } else if (next == null && state != null) {
-      LOG.info("The model server at {} is gone", server);
+      LOG.info("The model server at {} is no longer available", server);
     }
     state = next;
-    wasThere |= next != null;
+    wasAvailable |= next != null;
   }
 
-  /** A request failed, so the server may have changed. */
+  /**
+   * Makes the next probe due immediately, because a failed request suggests that the server's state
+   * has changed.
+   */
   synchronized void failed() {
-    nextLook = nanoTime.getAsLong();
+    nextProbe = nanoTime.getAsLong();
   }
 }

@@ -1,4 +1,4 @@
-# What this module adds to the profile "local".
+# Settings that this module adds to the "local" profile.
 grapevine:
   llm:
     enabled: true

@@ -132,7 +132,7 @@ class InferenceHandlerTest {
   @CsvSource(
       delimiter = ';',
       value = {
-        "/v1/completions; {'model':'m','stream':true}; one whole result",
+        "/v1/completions; {'model':'m','stream':true}; cannot be streamed",
         "/v1/completions; {'model':'two words'}; without spaces",
         "/v1/completions; {}; model",
         "/api/pull; {'model':'m'}; /url",
@@ -172,7 +172,7 @@ class InferenceHandlerTest {
     server.answer(CHAT, status, JSON, body);
     Failure failure = failure(chat());
     assertThat(failure.rulesOutWorker()).isTrue();
-    assertThat(failure.detail()).contains("does not have this call");
+    assertThat(failure.detail()).contains("does not support this endpoint");
   }
 
   @Test
@@ -207,7 +207,7 @@ class InferenceHandlerTest {
     server.answer(CHAT, 200, Map.of("Content-Type", "text/html"), "<html>");
     Failure failure = failure(chat());
     assertThat(failure.retryable()).isTrue();
-    assertThat(failure.detail()).contains("no JSON");
+    assertThat(failure.detail()).contains("response is not JSON");
   }
 
   @ParameterizedTest
@@ -229,7 +229,8 @@ class InferenceHandlerTest {
   @Test
   void modelServerCallsNoTools() throws Exception {
     String body = "{'model':'m','tools':[{'type':'mcp','server_url':'http://10.0.0.1/'}]}";
-    assertThat(failure(job("/v1/responses", body)).detail()).contains("no other addresses");
+    assertThat(failure(job("/v1/responses", body)).detail())
+        .contains("remote URLs are not allowed");
   }
 
   @Test

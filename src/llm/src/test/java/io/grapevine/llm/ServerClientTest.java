@@ -33,7 +33,7 @@ class ServerClientTest {
   }
 
   private @Nullable ServerState look(@Nullable ServerState before) throws Exception {
-    return new ServerClient(client, server.url(), null, DEFAULT_SLOTS, Map.of()).look(before);
+    return new ServerClient(client, server.url(), null, DEFAULT_SLOTS, Map.of()).probe(before);
   }
 
   private FakeServer models(String list) {

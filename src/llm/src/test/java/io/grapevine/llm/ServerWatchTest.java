@@ -78,7 +78,7 @@ class ServerWatchTest {
   void silentServerGetsNoRequestsAndLosesItsOwnAfterSomeLooks() {
     looksAfter(Duration.ZERO);
     fault = new SocketTimeoutException("late");
-    for (int failure = 1; failure < ServerWatch.MAX_SILENCES; failure++) {
+    for (int failure = 1; failure < ServerWatch.MAX_CONSECUTIVE_TIMEOUTS; failure++) {
       assertThat(looksAfter(ServerWatch.INTERVAL)).isTrue();
       assertThat(watch.state()).isEmpty();
     }

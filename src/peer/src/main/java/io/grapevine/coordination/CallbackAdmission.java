@@ -2,7 +2,7 @@ package io.grapevine.coordination;
 
 import java.util.Optional;
 
-/** Port: decides whether a new job may have the callback that its client asks for. */
+/** Validates the callback URL of a new job. */
 @FunctionalInterface
 public interface CallbackAdmission {
   /** Refuses all callbacks. An embedded peer uses this, because it has no signing keys. */
@@ -19,6 +19,6 @@ public interface CallbackAdmission {
    */
   Optional<Submission> refusal(String url, String client);
 
-  /** Stops sending the callbacks that were accepted. */
+  /** Stops delivering callbacks. */
   default void close() {}
 }

@@ -7,17 +7,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The client that makes a call, and the access rule for jobs. A job or batch is accessible to its
- * submitter, to the readers that it names, and to the administrators of its peer. The rule applies
- * to cancelling, and to reading anything beyond the public outcome.
+ * submitter, to the readers listed in its options, and to the administrators of its peer. The rule
+ * applies to cancelling, and to reading anything beyond the public outcome.
  *
  * @param name the client's name, or null if it is anonymous or an administrator
  * @param isAdministrator whether the client is an administrator of this peer
  */
 public record Caller(@Nullable String name, boolean isAdministrator) {
-  /** May use every job. */
+  /** A caller with access to every job. */
   public static final Caller ADMINISTRATOR = new Caller(null, true);
 
-  /** May use no job. */
+  /** A caller with access to no job. */
   public static final Caller ANONYMOUS = new Caller(null, false);
 
   /** Returns a client of this peer without administrator rights. */
@@ -32,7 +32,9 @@ public record Caller(@Nullable String name, boolean isAdministrator) {
         || (name != null && readers != null && readers.contains(new ReaderName(name)));
   }
 
-  /** Whether the client may also send input to the job. Its readers may not. */
+  /**
+   * Whether the client may also send input to the job. Only the submitter and administrators may.
+   */
   public boolean mayDirect(JobSpec job) {
     return isAdministrator || job.client().equals(name);
   }

@@ -8,15 +8,17 @@ import java.time.Duration;
 /**
  * Limits and defaults of a requester.
  *
- * @param maxTimeout the longest timeout that a client may request, and the default of stored jobs
+ * @param maxTimeout the longest timeout that a client may request, which is also the default for
+ *     stored jobs
  * @param maxAttempts the highest number of attempts that a client may request
- * @param policy how to choose a worker for a job without a policy
- * @param dialTimeout the timeout for dialling a worker and its answer to an award
+ * @param policy the default policy for selecting a worker
+ * @param dialTimeout the timeout for dialling a worker and receiving its response to an award
  * @param lease how long a worker may be silent before its job is reassigned
- * @param queue the limits of the jobs in memory
- * @param limits the limits of the jobs in the store
- * @param mailboxCapacity the maximum number of events of one kind that may wait for the loop thread
- * @param drainLimit the longest wait for running work when the peer stops
+ * @param queue the limits on jobs in memory
+ * @param limits the limits on jobs in the store
+ * @param mailboxCapacity the maximum number of events of each kind that may be queued for the event
+ *     loop
+ * @param drainLimit the maximum time to wait for running jobs during shutdown
  */
 public record CoordinationConfig(
     Duration maxTimeout,
@@ -29,7 +31,7 @@ public record CoordinationConfig(
     int mailboxCapacity,
     Duration drainLimit) {
 
-  /** The attempt limit of a job that specifies none. */
+  /** The default maximum number of attempts per job. */
   public int defaultAttempts() {
     return Math.min(3, maxAttempts);
   }

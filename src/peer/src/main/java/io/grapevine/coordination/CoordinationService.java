@@ -18,8 +18,8 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * The operations that a peer offers to its clients. It is thread-safe, and a method blocks only if
- * its description says so.
+ * The operations that a peer offers to its clients. Implementations are thread-safe, and methods do
+ * not block unless documented otherwise.
  */
 public interface CoordinationService {
 
@@ -29,22 +29,22 @@ public interface CoordinationService {
   /**
    * Submits jobs in one commit, and waits until they are in the store.
    *
-   * @param requests 1 to {@value BulkSubmission#MAX_JOBS} jobs of one client. The idempotency key
-   *     of the first one covers them all
+   * @param requests 1 to {@value BulkSubmission#MAX_JOBS} jobs from the same client. The first
+   *     request's idempotency key applies to the whole call
    */
   BulkSubmission submitAll(List<JobRequest> requests);
 
   /**
-   * Stores a file, to which the client's jobs may refer for an hour. Waits for the store.
+   * Stores a file that the client's jobs can reference for the next hour. Blocks on the store.
    *
-   * @return why it is refused; empty if it is stored
+   * @return the refusal, or empty if the file was stored
    */
   Optional<Submission> upload(String client, Blob file);
 
-  /** Counts a refusal for an upload that has found no room, and so never became a submission. */
-  default void recordUploadWithoutRoom() {}
+  /** Records in the metrics that an upload was rejected for lack of disk space. */
+  default void recordUploadRejectedForDiskSpace() {}
 
-  /** Why a payload of so many bytes can never be accepted; empty if it can. */
+  /** Returns a refusal if a payload of the given size exceeds this peer's limits, or else empty. */
   default Optional<Submission> refusalOfSize(long bytes) {
     return Optional.empty();
   }
@@ -52,23 +52,27 @@ public interface CoordinationService {
   /** See {@code JobStore.release}. */
   void release(JobId job);
 
-  /** What a job waits for; empty if it has a worker, or is not an unfinished job of this peer. */
+  /**
+   * Returns the reason why a job is waiting, or empty if it has a worker or is not an unfinished
+   * job of this peer.
+   */
   Optional<WaitReason> waitReason(JobId id);
 
   /**
-   * Cancels a job, and waits until that is durable, so that no restart runs it again. It has no
-   * effect on a job that is over.
+   * Cancels a job and blocks until the cancellation is durable, so that a restart cannot run the
+   * job again. Has no effect on a finished job.
    *
-   * @return the job as it was before; empty if there is no such job
-   * @throws StoreAccessException if the cancellation is not durable after some seconds. Unless this
-   *     process ends, the job is still cancelled as soon as the store works.
+   * @return the job's state before the cancellation, or empty if there is no such job
+   * @throws StoreAccessException if the cancellation is not durable within a few seconds. The job
+   *     is still cancelled once the store recovers, unless this process exits first.
    */
   Optional<Cancellation> cancel(JobId id, String reason);
 
   /**
-   * Cancels jobs, and waits until that is durable. Their outcomes follow shortly.
+   * Cancels jobs and blocks until the cancellations are durable. The outcomes are recorded
+   * asynchronously.
    *
-   * @throws StoreAccessException if the cancellations are not durable after some seconds
+   * @throws StoreAccessException if the cancellations are not durable within a few seconds
    */
   void cancelAll(List<JobSpec> jobs, String reason);
 
@@ -77,7 +81,8 @@ public interface CoordinationService {
 
   /**
    * Calls the consumer for each new entry in the job's history. The consumer must not block. If
-   * another requester on the same database runs the job, entries before the latest may be skipped.
+   * another requester on the same database is running the job, entries before the latest may be
+   * skipped.
    *
    * @return a handle to close when no more entries are needed
    */
@@ -92,76 +97,78 @@ public interface CoordinationService {
   Watch watchAll(Consumer<JobEvent> consumer);
 
   /**
-   * Waits until the job is over, also if another peer on the same database runs it.
+   * Waits for the job to finish, even if another peer on the same database is running it.
    *
-   * @param limit the longest wait
-   * @return the state of the job then; empty if there is no such job
+   * @param limit the maximum time to wait
+   * @return the job's state when the wait ends, or empty if there is no such job
    * @throws InterruptedException if the caller is interrupted
    */
   Optional<Job> await(JobId id, Duration limit) throws InterruptedException;
 
   /**
-   * Begins, changes or ends the {@code MachinePause} of this machine, and waits until that is
+   * Starts, changes or ends this machine's {@code MachinePause}, and blocks until the change is
    * durable.
    *
    * @param length the length of the pause from now, at most {@code MachinePause.MAX_LENGTH}; zero
    *     ends the pause
-   * @return the number of jobs that ran here at that moment
+   * @return the number of jobs that were running on this machine at the time of the call
    */
   int pause(Duration length) throws IOException;
 
   /**
-   * Per-minute statistics for the last hour, oldest first. Minutes in which this process did not
-   * run are omitted.
+   * Per-minute statistics for the last hour, oldest first. Minutes in which this process was not
+   * running are omitted.
    */
   List<Activity> activity();
 
-  /** The known peers, this one included, in the order of their ids. */
+  /** The known peers, including this one, sorted by id. */
   List<KnownPeer> workers();
 
   /**
-   * The workers to which this requester gives only trial jobs of a type. Waits a second at most.
+   * Returns the quarantined workers, which get only trial jobs of the affected work type. Blocks
+   * for at most one second.
    */
   Set<Quarantine> quarantines();
 
   /** The connections of this peer. */
   NetworkSnapshot network();
 
-  /** Ends a watch. Closing twice is harmless. */
+  /** A handle for unsubscribing from job events. Closing is idempotent. */
   interface Watch extends AutoCloseable {
     @Override
     void close();
   }
 
   /**
-   * The answer to a cancellation.
+   * The result of a cancellation.
    *
-   * @param tooLate whether the job was over already
+   * @param tooLate whether the job had already finished
    */
   record Cancellation(Job job, boolean tooLate) {}
 
   /**
-   * Ends the delay of a job, or the pause before its next attempt. It still waits for predecessors,
-   * its key and a worker.
+   * Skips a job's remaining delay or retry backoff. The job still waits for its predecessors, its
+   * concurrency key and a worker.
    */
   void runNow(JobId id);
 
   /**
-   * Deletes finished jobs with their children, payloads, results and logs, except those whose
-   * result a successor still needs. Returns the ids of the deleted ones.
+   * Deletes finished jobs with their children, payloads, results and logs. Skips any job whose
+   * result a successor still needs. Returns the ids of the deleted jobs.
    */
   Set<JobId> delete(List<JobId> ids);
 
-  /** Explains to a client why {@link #delete} has left a job. */
+  /** Returns a message for the client that explains why {@link #delete} skipped a job. */
   static String whyNotDeleted(Job job) {
     if (job.spec().parent() != null) {
-      return "The job is a child of %s, and is deleted with it.".formatted(job.spec().parent());
+      return "The job is a child of %s, and is deleted together with its parent."
+          .formatted(job.spec().parent());
     }
     return job.status().isFinal()
         ? "Another job still needs this one. Delete it when that job has ended."
         : "The job is %s. Cancel it first.".formatted(job.status());
   }
 
-  /** The time, by the clock that all requesters on this store share. */
+  /** The current time, according to the clock that all requesters on this store share. */
   Instant now();
 }

@@ -9,35 +9,39 @@ import io.grapevine.worker.WorkerEffect;
 import java.util.Set;
 
 /**
- * Port: messages between this peer and others, itself included. No method waits for the network.
- * Answers arrive at the {@link NetworkEvents} of {@link #start}. A message to a peer that cannot be
- * reached is dropped and counted, unless its effect specifies an event that reports the failure.
+ * Sends messages from this peer to other peers or to itself. No method blocks on the network.
+ * Incoming messages are delivered to the {@link NetworkEvents} passed to {@link #start}. A message
+ * to an unreachable peer is dropped and counted, unless its effect specifies an event that reports
+ * the failure.
  */
 public interface JobNetwork extends AutoCloseable {
-  /** This peer. */
+  /** This peer's id. */
   PeerId self();
 
-  /** Starts to listen for offers of these types, bids, awards, outcomes and announcements. */
+  /**
+   * Starts listening for bids, awards, outcomes, announcements, and offers for the given work
+   * types.
+   */
   void start(Set<WorkType> workTypes, NetworkEvents events);
 
-  /** Sends a message of the requester. */
+  /** Sends a message in this peer's role as a requester. */
   void send(SchedulerEffect.ToNetwork effect);
 
-  /** Sends a message of the worker. */
+  /** Sends a message in this peer's role as a worker. */
   void send(WorkerEffect.ToRequester effect);
 
   /** Broadcasts the work types and the load of this peer. */
   void announce(Announcement announcement);
 
-  /** The present connections of this peer. */
+  /** Returns a snapshot of this peer's connections. */
   NetworkSnapshot view();
 
   @Override
   void close();
 
-  /** Adds text to the log of an attempt at this worker. For any thread. */
+  /** Appends text to the log of an attempt on this worker. May be called from any thread. */
   void log(Assignment assignment, String text);
 
-  /** Tells the requester which version of the code has begun an attempt at this worker. */
+  /** Reports to the requester which code version this worker is using for an attempt. */
   default void runs(Assignment assignment, String codeVersion) {}
 }

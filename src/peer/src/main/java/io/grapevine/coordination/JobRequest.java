@@ -23,10 +23,10 @@ import tools.jackson.databind.ser.std.ToStringSerializer;
  * A client's request for a job.
  *
  * @param client the name of the client; quotas and idempotency keys are per client
- * @param idempotencyKey a key chosen by the client: the same key with the same request gives the
- *     same job; 1 to 255 characters
- * @param defaults the attempts, backoff and attempt timeout to use where the options have none.
- *     They are not part of the idempotency fingerprint
+ * @param idempotencyKey a client-chosen key of 1 to 255 characters; repeating a request with the
+ *     same key returns the same job
+ * @param defaults the attempt limit, backoff and attempt timeout to use if the options do not set
+ *     them. They are not part of the idempotency fingerprint
  */
 public record JobRequest(
     WorkType type,
@@ -35,13 +35,15 @@ public record JobRequest(
     String client,
     @Nullable String idempotencyKey,
     JobOptions defaults) {
-  /** Stands for the payload of a job with {@code payloadFrom} until that result exists. */
+  /**
+   * Placeholder payload of a job with {@code payloadFrom}, used until the source job's result is
+   * available.
+   */
   public static final Content PENDING_PAYLOAD =
       Content.of("application/vnd.grapevine.pending", new byte[0]);
 
   /**
-   * Writes the components of records in the order of their names, and leaves out those that are
-   * null.
+   * Produces canonical JSON for fingerprints: properties are sorted by name, and nulls are omitted.
    */
   private static final JsonMapper CANONICAL =
       JsonMapper.builder()
@@ -58,18 +60,18 @@ public record JobRequest(
 
   private static final JsonNode DEFAULT_OPTIONS = CANONICAL.valueToTree(JobOptions.DEFAULTS);
 
-  /** A request without defaults of its own. */
+  /** Creates a request without custom defaults. */
   public JobRequest(
       WorkType type, Content payload, JobOptions options, String client, @Nullable String key) {
     this(type, payload, options, client, key, JobOptions.DEFAULTS);
   }
 
-  /** The same request with other options. */
+  /** Returns a copy with the given options. */
   public JobRequest withOptions(JobOptions other) {
     return new JobRequest(type, payload, other, client, idempotencyKey, defaults);
   }
 
-  /** The same request with its defaults among its options. */
+  /** Returns a copy in which unset options are filled in from the defaults. */
   public JobRequest completed() {
     return withOptions(OptionRules.withDefaults(options, defaults));
   }
@@ -79,23 +81,24 @@ public record JobRequest(
     return ListTypes.isBatch(payload.mediaType());
   }
 
-  /** The idempotency key as the store knows it, with a digest of the request. */
+  /** Returns the idempotency key in its stored form, together with the request's fingerprint. */
   public Optional<Key> key() {
     if (options.retryOf() != null) {
-      // All clients share this key, so a job is retried only once. It cannot collide with a
+      // All clients use the same key for a retry, so each job can be retried only once. The key
+      // cannot collide with a
       // client's own key, because those begin with a digit.
       return Optional.of(new Key("retry " + options.retryOf(), payload.fingerprint()));
     }
     return Optional.ofNullable(idempotencyKey)
-        // The length prefix keeps different pairs of client and key from colliding.
+        // The length prefix prevents collisions between different (client, key) pairs.
         .map(value -> client.length() + " " + client + " " + value)
         .map(own -> new Key(own, fingerprint()));
   }
 
   /**
    * Hashes everything that the client has specified, to distinguish a repeated request from a
-   * different request that reuses the key. Options count by their names, and only if they differ
-   * from their defaults, so a release that adds one keeps the stored fingerprints valid.
+   * different request that reuses the key. Options are hashed by name, and only if they differ from
+   * their defaults, so adding an option in a later release does not invalidate stored fingerprints.
    */
   public Digest fingerprint() {
     ObjectNode present = CANONICAL.valueToTree(options.toBuilder().trace(null).build());
@@ -108,9 +111,10 @@ public record JobRequest(
   /**
    * The idempotency key of a request.
    *
-   * @param value the client and its key, so that another client cannot get the job
-   * @param fingerprint the digest of everything else in the request, which differs if another
-   *     request has the same key
+   * @param value the key, prefixed with the client's name so that clients cannot access each
+   *     other's jobs
+   * @param fingerprint a digest of the rest of the request, used to detect reuse of the key for a
+   *     different request
    */
   public record Key(String value, Digest fingerprint) {}
 }

@@ -13,33 +13,36 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Port: runs the work of a peer. Only {@code pause} and {@code close} wait. */
+/** Runs job handlers on this peer. Only {@code pause} and {@code close} block. */
 public interface JobRunner extends AutoCloseable {
   /**
-   * Whether this worker can do a job with these requirements. Never waits.
+   * Checks whether this worker can run a job with the given requirements. Never blocks.
    *
-   * <p>This is the one place that says whether a worker is <em>unable to work</em>, be it for a
-   * full disk or for an endpoint that is down. While the answer is a {@linkplain Readiness#isFault
-   * fault}, the worker does not bid, declines awards, and names the reason in its refusals, its
-   * announcements and its health. It is asked anew each time, so the worker recovers by itself.
+   * <p>This method alone decides whether a worker is <em>unable to work</em>, for example because
+   * its disk is full or an endpoint is down. While the result is a {@linkplain Readiness#isFault
+   * fault}, the worker does not bid, declines awards, and reports the reason in its refusals, its
+   * announcements and its health status. The result is not cached, so the worker recovers
+   * automatically.
    */
   default Readiness readiness(WorkType type, Requirements wanted) {
     return Readiness.READY;
   }
 
-  /** The bytes of payloads and results for which the disk has room. Never waits. */
-  default long room() {
+  /** The disk space available for payloads and results, in bytes. Never blocks. */
+  default long availableDiskSpace() {
     return Long.MAX_VALUE;
   }
 
-  /** Whether jobs of this type wait until finished jobs have freed disk space. Never blocks. */
+  /**
+   * Whether jobs of this work type must wait for finished jobs to free up disk space. Never blocks.
+   */
   default boolean awaitsDiskSpace(WorkType type) {
     return false;
   }
 
   /**
-   * Why the settings of this machine allow no work at the moment, such as its hours; empty if they
-   * do. Never waits.
+   * Returns the reason why this machine's settings currently forbid work, for example outside its
+   * working hours, or empty if work is allowed. Never blocks.
    */
   default Optional<String> offDuty() {
     return Optional.empty();
@@ -53,26 +56,28 @@ public interface JobRunner extends AutoCloseable {
   }
 
   /**
-   * Begins, changes or ends the owner's {@code MachinePause}, and waits until that is on the disk.
-   * During a pause the runner is {@linkplain #offDuty off duty}, and gives its runs back.
+   * Starts, changes or ends the owner's {@code MachinePause}, and blocks until the change is on
+   * disk. During a pause the runner is {@linkplain #offDuty off duty}, and hands running jobs back
+   * to their requesters.
    *
    * @param length the length of the pause; zero ends the pause
-   * @param grace the time in which a run may still finish
+   * @param grace how long running jobs may continue before they are handed back
    */
   default void pause(Duration length, Duration grace) throws IOException {}
 
   /**
-   * Starts the handler. Exactly one of {@code completed} and {@code failed} follows, on another
-   * thread, and nothing after it. When its time limit expires, the run fails, and another worker
-   * may try. That failure is reported when the handler has returned or a grace period is over.
+   * Starts the handler. The listener receives exactly one final call, {@code completed} or {@code
+   * failed}, on another thread. If the time limit expires, the run fails and another worker may
+   * retry the job. That failure is reported once the handler has returned or a grace period has
+   * elapsed.
    *
-   * @throws IllegalStateException if this assignment runs already
+   * @throws IllegalStateException if the assignment is already running
    */
   void start(StartRun run, RunListener listener);
 
   /**
-   * Interrupts the handler of a run, if the run is not over. Its progress and result are dropped
-   * from now on. {@code failed} follows when the handler has returned or a grace period is over.
+   * Interrupts a run's handler if it is still running, and discards any further progress and its
+   * result. {@code failed} is called once the handler has returned or a grace period has elapsed.
    */
   void stop(Assignment assignment);
 
@@ -83,23 +88,25 @@ public interface JobRunner extends AutoCloseable {
   @Override
   void close();
 
-  /** Receives the events of a run, on a thread of the runner. No method waits. */
+  /**
+   * Receives the events of a run on one of the runner's threads. Implementations must not block.
+   */
   interface RunListener {
 
     /** The handler has written to its log. */
     default void logged(Assignment assignment, String text) {}
 
-    /** The handler reports how far it is. */
+    /** The handler has reported progress. */
     void progressed(Assignment assignment, Progress progress);
 
-    /** The handler is done. */
+    /** The handler has completed successfully. */
     void completed(Assignment assignment, Content result, Usage usage);
 
     /** The handler failed or was stopped. */
     void failed(Assignment assignment, Failure failure);
   }
 
-  /** Holds jobs back while the application around the peer is not ready for them. */
+  /** Sets whether the host application is still starting. No jobs are accepted while it is. */
   default void setStarting(boolean isStarting) {}
 
   /** The number of threads that have ignored their interrupt and are still alive. */

@@ -19,10 +19,10 @@ public record NetworkSnapshot(
     List<Topic> topics,
     Map<PeerId, Reach> reach) {
   /**
-   * How this peer reaches another one. The entry for this peer itself says how others reach it.
+   * How this peer reaches another peer. The entry for the local peer describes how others reach it.
    *
-   * @param relay the peer in between, if the way is RELAYED
-   * @param detail the evidence or the reason, as a sentence for people
+   * @param relay the relay peer, if {@code way} is {@code RELAYED}
+   * @param detail a human-readable explanation
    */
   public record Reach(Way way, @Nullable PeerId relay, String detail) {}
 
@@ -33,14 +33,14 @@ public record NetworkSnapshot(
     UNREACHABLE
   }
 
-  /** One connection. */
+  /** An open connection to another peer. */
   public record Connection(PeerId peerId, String address, boolean outbound, String agent) {}
 
   /**
-   * One topic.
+   * A gossip topic.
    *
-   * @param subscribers the connected peers that listen
-   * @param mesh the subscribers with which this peer exchanges whole messages
+   * @param subscribers the connected peers that subscribe to the topic
+   * @param mesh the subscribers with which this peer exchanges full messages (the GossipSub mesh)
    */
   public record Topic(String name, List<PeerId> subscribers, List<PeerId> mesh) {}
 }

@@ -3,8 +3,8 @@ package io.grapevine.coordination;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The store cannot be written or read now: the disk is full, or the database cannot be reached. The
- * message is for an operator, and {@link #fault} is for clients.
+ * Thrown when the store cannot be read or written, for example because the disk is full or the
+ * database is unreachable. The message is intended for operators, and {@link #fault} for clients.
  */
 public final class StoreAccessException extends RuntimeException {
   private final StoreFault fault;
@@ -24,7 +24,7 @@ public final class StoreAccessException extends RuntimeException {
     this(StoreFault.UNAVAILABLE, message, null);
   }
 
-  /** What clients are told. */
+  /** The fault to report to clients. */
   public StoreFault fault() {
     return fault;
   }

@@ -1,18 +1,21 @@
 package io.grapevine.coordination;
 
-/** Why a store does not work, in words for clients: without paths and addresses. */
+/**
+ * The reason why a store is unavailable. The messages are shown to clients, so they contain no
+ * paths or addresses.
+ */
 public enum StoreFault {
-  /** There is no room left. */
+  /** The disk is full. */
   FULL("The disk of this peer's store is full."),
-  /** The disk reports errors, or what it has is damaged. */
-  FAILING("The disk of this peer's store fails."),
-  /** Writes neither succeed nor fail in time. */
-  SLOW("The disk of this peer's store is too slow or does not answer."),
-  /** Files cannot be stored, while jobs without files go on. */
-  BUCKET("The bucket for this peer's files does not work at the moment."),
+  /** The disk reports I/O errors, or the stored data is corrupt. */
+  FAILING("The disk of this peer's store is failing."),
+  /** Writes are timing out. */
+  SLOW("The disk of this peer's store is too slow or is not responding."),
+  /** The storage bucket is unavailable. Jobs without files are not affected. */
+  BUCKET("The storage bucket for this peer's files is currently unavailable."),
 
   /** Anything else, such as a database server that cannot be reached. */
-  UNAVAILABLE("The store of this peer does not work at the moment.");
+  UNAVAILABLE("This peer's store is currently unavailable.");
 
   private final String sentence;
 

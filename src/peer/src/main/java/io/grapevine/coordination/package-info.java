@@ -1,12 +1,12 @@
 /**
- * The service of one peer, and its ports. {@link io.grapevine.coordination.CoordinationService} is
- * the service for clients. The package {@code peer} runs the scheduler and the worker on one
- * thread, and carries out their effects through the ports {@link
+ * A peer's coordination service and the interfaces that it depends on. {@link
+ * io.grapevine.coordination.CoordinationService} is the entry point for clients. The package {@code
+ * peer} runs the scheduler and the worker on one thread, and executes their effects through {@link
  * io.grapevine.coordination.JobNetwork}, {@link io.grapevine.coordination.JobRunner} and {@link
  * io.grapevine.coordination.store.JobStore}. A {@link
- * io.grapevine.coordination.monitoring.CoordinationListener} gets the events of the peer. The loop
- * thread never waits for the store. Messages that depend on an entry wait for it: see {@code
- * WriteAhead} in the package {@code scheduler}.
+ * io.grapevine.coordination.monitoring.CoordinationListener} receives the peer's events. The loop
+ * thread never blocks on the store. A message that depends on a history entry is held back until
+ * the entry is stored; see {@code WriteAhead} in the package {@code scheduler}.
  */
 @NullMarked
 package io.grapevine.coordination;

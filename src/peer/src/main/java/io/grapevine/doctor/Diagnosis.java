@@ -16,34 +16,38 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * What this machine observes when it tries to dial another one. Silence does not tell a machine
- * that is off from one that has moved or is behind a firewall or NAT, so a message never picks one
- * of them.
+ * The diagnosis of a connection attempt to another machine. A timeout cannot distinguish a machine
+ * that is off from one that has changed its address or is behind a firewall or NAT, so the messages
+ * do not guess between these cases.
  *
  * @param message the observation, as a sentence
  * @param advice what to do
  */
 public record Diagnosis(Cause cause, String message, String advice) {
-  /** A machine that is off may look like any of the last three. */
+  /**
+   * The observed cause. A machine that is off may appear as {@code NO_ROUTE}, {@code OTHER_SUBNET}
+   * or {@code SILENT}.
+   */
   public enum Cause {
     OPEN,
     STOPPED,
     FIREWALL,
     NO_ROUTE,
-    /** Silence at private addresses that are in no subnet of this machine. */
+    /** No response from private addresses that are outside this machine's subnets. */
     OTHER_SUBNET,
     SILENT
   }
 
   /**
-   * Tries the addresses of a machine, which takes five seconds at most.
+   * Probes a machine's addresses, which takes at most five seconds.
    *
    * @param addresses at least one plain TCP address
    */
   public static Diagnosis of(String name, List<Multiaddr> addresses) {
-    // Among addresses that fail in the same way, one in a local subnet tells the most.
+    // Among addresses that fail in the same way, prefer one in a local subnet, which is the most
+    // informative.
     List<Multiaddr> nearFirst = addresses.stream().sorted(comparing(Diagnosis::isFar)).toList();
-    List<PortState> states = Probes.atOnce(nearFirst, PortState::probe);
+    List<PortState> states = Probes.inParallel(nearFirst, PortState::probe);
     PortState best = Collections.min(states);
     Multiaddr address = nearFirst.get(states.indexOf(best));
     return switch (best) {
@@ -52,7 +56,8 @@ public record Diagnosis(Cause cause, String message, String advice) {
           new Diagnosis(
               Cause.STOPPED,
               "The connection to %s at %s was refused.".formatted(name, text(address)),
-              "Start the peer there. If it runs, check that no firewall rejects that port.");
+              "Start the peer there. If it is already running, check that no firewall rejects that"
+                  + " port.");
       case NO_ROUTE -> noRoute(name, addresses);
       case SILENT -> silent(name, address, addresses);
     };
@@ -62,7 +67,7 @@ public record Diagnosis(Cause cause, String message, String advice) {
     if (nearest.ip().filter(ip -> isOnLink(ip) && answersPing(ip)).isPresent()) {
       return new Diagnosis(
           Cause.FIREWALL,
-          "The machine at %s answers a ping, and a firewall blocks the port."
+          "The machine at %s answers a ping, but a firewall blocks the port."
               .formatted(text(nearest)),
           firewall(name, nearest));
     }
@@ -74,14 +79,14 @@ public record Diagnosis(Cause cause, String message, String advice) {
     String tried = all.stream().map(Diagnosis::text).distinct().collect(joining(" or "));
     return new Diagnosis(
         isFar(nearest) ? Cause.OTHER_SUBNET : Cause.SILENT,
-        "Nothing answers at %s, where %s was last known.".formatted(tried, name),
-        ("If it is on and has not moved, check that firewalls allow TCP port %s, incoming there and"
-             + " outgoing here. If the two are in separate private networks, connect them by a VPN"
-             + " or a forwarded port.")
+        "Nothing answers at %s, where %s was last seen.".formatted(tried, name),
+        ("If that machine is on and still has that address, check that firewalls allow TCP port %s,"
+                + " incoming there and outgoing here. If the two machines are in separate private"
+                + " networks, connect them through a VPN or a forwarded port.")
             .formatted(nearest.tcpPort().orElse(0)));
   }
 
-  /** Such as 192.168.1.10:4001. */
+  /** Formats an address as host and port, such as 192.168.1.10:4001. */
   public static String text(Multiaddr address) {
     String host = address.host().orElse("");
     return (host.contains(":") ? "[" + host + "]" : host) + ":" + address.tcpPort().orElse(0);
@@ -95,17 +100,17 @@ public record Diagnosis(Cause cause, String message, String advice) {
       return new Diagnosis(
           Cause.NO_ROUTE,
           "This machine has no route to %s at %s.".formatted(name, text(addresses.getFirst())),
-          "Connect this machine to a network from which that address is reached.");
+          "Connect this machine to a network from which that address is reachable.");
     }
     return new Diagnosis(
         Cause.NO_ROUTE,
-        "This machine has IPv%s only, and %s is known by IPv%s only."
+        "This machine has IPv%s only, and %s has only IPv%s addresses."
             .formatted(isIpv4 ? 6 : 4, name, isIpv4 ? 4 : 6),
-        "Give one of the two both kinds of address, or add a member that has both.");
+        "Enable both IPv4 and IPv6 on one of the two machines, or add a member that has both.");
   }
 
   public static String firewall(String name, Multiaddr address) {
-    return "Allow incoming TCP port %s in the firewall of %s, and outgoing at the other end."
+    return "Allow incoming TCP port %s in the firewall of %s, and outgoing connections on the other machine."
         .formatted(address.tcpPort().orElse(0), name);
   }
 
@@ -115,7 +120,10 @@ public record Diagnosis(Cause cause, String message, String advice) {
         && !ip.isLinkLocalAddress();
   }
 
-  /** Whether an address is private and in no subnet of this machine. VPNs use 100.64/10 so. */
+  /**
+   * Whether an address is private and outside this machine's subnets. 100.64/10 is excluded,
+   * because VPNs route it without a local subnet.
+   */
   private static boolean isFar(Multiaddr address) {
     return address.ip().stream()
         .anyMatch(ip -> !AddressScope.isPublic(ip) && !isOnLink(ip) && ip.getAddress()[0] != 100);

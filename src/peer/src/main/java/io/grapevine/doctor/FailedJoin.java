@@ -10,11 +10,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The latest {@code serve --join}, if it failed. No peer runs then, so a file keeps it for the
- * doctor: the failure in its first line, and the addresses at which the inviter was missed in the
- * others.
+ * Records the most recent failure of {@code serve --join}. No peer is running after such a failure,
+ * so it is saved in a file for the doctor command. The first line holds the error message, and the
+ * remaining lines hold the inviter's unreachable addresses.
  *
- * @param data the directory with the keys of the peer
+ * @param data the directory that contains the peer's keys
  */
 public record FailedJoin(Path data) {
 
@@ -23,9 +23,9 @@ public record FailedJoin(Path data) {
   }
 
   /**
-   * Keeps a failure.
+   * Saves a failure.
    *
-   * @param missed the addresses of the inviter; empty if it has answered
+   * @param missed the inviter's unreachable addresses, or an empty list if it responded
    */
   public void record(String failure, List<Multiaddr> missed) throws IOException {
     List<String> lines = new ArrayList<>(List.of(failure.replaceAll("\\s+", " ")));
@@ -33,12 +33,15 @@ public record FailedJoin(Path data) {
     Files.write(file(), lines);
   }
 
-  /** A join has succeeded. */
+  /** Deletes the saved failure after a successful join. */
   public void forget() throws IOException {
     Files.deleteIfExists(file());
   }
 
-  /** The cause as it is now; empty if no join has failed. Takes five seconds at most. */
+  /**
+   * Diagnoses the saved failure, probing its addresses again. Returns empty if no join has failed.
+   * Takes at most five seconds.
+   */
   public Optional<Finding> examine() {
     try {
       List<String> lines = Files.readAllLines(file());
@@ -55,7 +58,7 @@ public record FailedJoin(Path data) {
   private static Finding explain(String failure, List<Multiaddr> missed) {
     String lead = "This machine could not join. ";
     if (missed.isEmpty()) {
-      // Such a failure says what happened in its first sentence, and then what to do.
+      // The saved message describes the problem in its first sentence, and the remedy in the rest.
       String[] parts = failure.split("(?<=[.]) ", 2);
       return Finding.error(
           "join", lead + parts[0], parts.length > 1 ? parts[1] : "Run invite again.");
@@ -63,8 +66,8 @@ public record FailedJoin(Path data) {
     Diagnosis found = Diagnosis.of("the inviting machine", missed);
     String advice =
         found.cause() == Diagnosis.Cause.OPEN
-            ? "It answers now. Join again with the same line."
-            : found.advice() + " Then invite and join again.";
+            ? "The inviting machine is reachable now. Run the same join command again."
+            : found.advice() + " Then create a new invitation and join again.";
     return Finding.error("join", lead + found.message(), advice);
   }
 }

@@ -9,16 +9,19 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
 
-/** What happens to a TCP connection that is opened and closed at once. The best comes first. */
+/** The result of probing a TCP port, ordered from best to worst. */
 public enum PortState {
   OPEN,
   REFUSED,
-  /** No answer has come, or the network has reported that no machine has the address. */
+  /** The connection timed out, or the host is unknown or unreachable. */
   SILENT,
-  /** This machine has no route there. */
+  /** This machine has no route to the address. */
   NO_ROUTE;
 
-  /** The system needs three seconds to find that no neighbour has an address. */
+  /**
+   * Connect timeout. The operating system takes three seconds to report that ARP resolution has
+   * failed.
+   */
   public static final int LIMIT_MILLIS = 4_000;
 
   public static PortState probe(Multiaddr address) {

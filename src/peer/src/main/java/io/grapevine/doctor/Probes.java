@@ -10,15 +10,18 @@ import java.util.function.Function;
 public final class Probes {
   private Probes() {}
 
-  /** The results of {@link #atOnce} that are present. */
+  /** Like {@link #inParallel}, but returns only the non-empty results. */
   public static <T, R> List<R> found(List<T> items, Function<T, Optional<R>> function) {
-    return atOnce(items, function).stream().flatMap(Optional::stream).toList();
+    return inParallel(items, function).stream().flatMap(Optional::stream).toList();
   }
 
-  /** Applies a function that waits to all items at the same time. The results keep their order. */
-  public static <T, R> List<R> atOnce(List<T> items, Function<T, R> function) {
-    // A ping or a look-up blocks in native code, which would occupy the carrier of a virtual
-    // thread.
+  /**
+   * Applies a blocking function to all items in parallel, and returns the results in the same
+   * order.
+   */
+  public static <T, R> List<R> inParallel(List<T> items, Function<T, R> function) {
+    // Use platform threads, because a ping or DNS lookup blocks in native code and would pin a
+    // virtual thread's carrier.
     Executor threads = Thread.ofPlatform().daemon().name("grapevine-doctor")::start;
     List<CompletableFuture<R>> all =
         items.stream()

@@ -1,6 +1,6 @@
 /**
- * Finds out why another machine cannot be reached. The doctor of the service uses it, and so does
- * the command that joins a network, which has no running peer.
+ * Diagnoses why another machine is unreachable. Used by the service's doctor checks, and by the
+ * command that joins a network, which runs without a peer.
  */
 @NullMarked
 package io.grapevine.doctor;

@@ -24,12 +24,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the file of a blob. It has the bytes, and then a checksum of four bytes for each piece of
- * 128 KiB, so a range is checked without reading the rest. A checksum is the CRC-32C of its piece,
- * XORed with the first bytes of the digest, which also detects a file under a wrong name.
+ * Reads a blob's file. The file contains the data, followed by a four-byte checksum for each 128
+ * KiB piece, so that a range can be verified without reading the rest. Each checksum is the piece's
+ * CRC-32C XORed with the first four bytes of the digest, which also detects a file stored under the
+ * wrong name.
  */
 public record BlobFile(Path path, Digest digest, long size) implements Bytes.Source {
-  /** Changing this would make existing files unreadable. */
+  /** Size of a checksummed piece. Changing it would make existing files unreadable. */
   static final int PIECE = 128 << 10;
 
   private static final Lock YIELD_LOCK = new ReentrantLock(true);
@@ -42,8 +43,8 @@ public record BlobFile(Path path, Digest digest, long size) implements Bytes.Sou
   }
 
   /**
-   * The CRC of each piece in the first so many bytes of a file. A shared file is checked for each
-   * job, so this avoids the copy to the heap.
+   * Computes the CRC of each piece in the first {@code size} bytes of a file. Uses a direct buffer
+   * to avoid copying to the heap, because a shared file is verified for every job.
    */
   static int[] crcsOf(Path path, long size) throws IOException {
     int[] crcs = new int[Math.toIntExact(Math.ceilDiv(size, PIECE))];
@@ -55,7 +56,7 @@ public record BlobFile(Path path, Digest digest, long size) implements Bytes.Sou
         piece.clear().limit((int) Math.min(PIECE, size - (long) i * PIECE));
         while (piece.hasRemaining()) {
           if (file.read(piece) < 0) {
-            throw new EOFException(path + " has become shorter");
+            throw new EOFException(path + " was truncated while it was being read");
           }
         }
         CRC32C crc = new CRC32C();
@@ -66,7 +67,7 @@ public record BlobFile(Path path, Digest digest, long size) implements Bytes.Sou
     return crcs;
   }
 
-  /** The end of the file whose pieces have these CRCs. */
+  /** Builds the checksum trailer for a file whose pieces have the given CRCs. */
   static byte[] trailer(IntStream crcs, Digest digest) {
     int[] checksums = crcs.map(crc -> checksum(crc, digest)).toArray();
     ByteBuffer trailer = ByteBuffer.allocate(Integer.BYTES * checksums.length);
@@ -82,12 +83,12 @@ public record BlobFile(Path path, Digest digest, long size) implements Bytes.Sou
     return size + Integer.BYTES * Math.ceilDiv(size, PIECE);
   }
 
-  /** Whether the file is there with the right length. */
+  /** Whether the file exists and has the expected length. */
   boolean exists() {
     return path.toFile().length() == length() && Files.isRegularFile(path);
   }
 
-  /** Checks all pieces at once, and deletes the file if it is damaged. */
+  /** Verifies all checksums, and deletes the file if it is corrupt. */
   void verify() throws IOException {
     try (InputStream file = Files.newInputStream(path)) {
       file.skipNBytes(size);
@@ -99,7 +100,10 @@ public record BlobFile(Path path, Digest digest, long size) implements Bytes.Sou
     throw damage("is damaged");
   }
 
-  /** Deletes a file whose checksum is wrong, so that it is uploaded or fetched again. */
+  /**
+   * Reads to the end of the current piece. On a checksum mismatch the file is deleted, so that it
+   * is uploaded or fetched again.
+   */
   @Override
   public byte[] read(long position) throws IOException {
     yieldProcessor();
@@ -108,7 +112,7 @@ public record BlobFile(Path path, Digest digest, long size) implements Bytes.Sou
     int expected;
     try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "r")) {
       if (file.length() != length()) {
-        throw damage("has a wrong length");
+        throw damage("has the wrong length");
       }
       file.seek(index * PIECE);
       file.readFully(piece);
@@ -131,7 +135,7 @@ public record BlobFile(Path path, Digest digest, long size) implements Bytes.Sou
   }
 
   /**
-   * Yields before each piece of a large content is read. Virtual threads are not preempted, so one
+   * Yields before each piece of large content is read. Virtual threads are not preempted, so one
    * that hashes or parses would occupy its carrier thread for seconds. A plain yield is not enough,
    * because a hundred yielding threads would delay each heartbeat by a hundred pieces. The fair
    * lock lets only one of them into the run queue at a time.
@@ -139,7 +143,7 @@ public record BlobFile(Path path, Digest digest, long size) implements Bytes.Sou
   @SuppressWarnings("ThreadPriorityCheck") // virtual threads are not preempted
   public static void yieldProcessor() throws InterruptedIOException {
     if (Thread.currentThread().isInterrupted()) {
-      throw new InterruptedIOException("interrupted while a large content was read");
+      throw new InterruptedIOException("interrupted while reading large content");
     }
     if (Thread.currentThread().isVirtual()) {
       YIELD_LOCK.lock();

@@ -14,10 +14,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hashes and writes the bytes of one blob, on the heap until they are large, and then in a
- * temporary {@link BlobFile}. A write throws {@link DiskFullException} if they do not fit. Closing
- * does nothing, so a writer ends with {@link #finish} or {@link #discard}. For one thread at a
- * time.
+ * Hashes and writes one blob. Data is buffered on the heap, and spills to a temporary {@link
+ * BlobFile} once it is large. A write throws {@link DiskFullException} if there is not enough disk
+ * space. Closing has no effect; call {@link #finish} or {@link #discard} instead. Not thread-safe.
  */
 public final class BlobWriter extends OutputStream {
   private static final int SMALL_BODY = 1 << 10;
@@ -34,7 +33,7 @@ public final class BlobWriter extends OutputStream {
     this.scope = scope;
   }
 
-  /** The bytes that were written so far. */
+  /** The number of bytes written so far. */
   public long size() {
     return size;
   }
@@ -84,7 +83,9 @@ public final class BlobWriter extends OutputStream {
   }
 
   /**
-   * No file stays open, since a broken transfer may never go on. An interrupt does no harm here.
+   * Appends to the temporary file. The file is reopened for each write, so that an interrupted
+   * transfer that never resumes does not leak a file handle. A stream is used because a thread
+   * interrupt would close a channel.
    */
   private Path append(byte[] bytes, int length, boolean syncs) throws DiskFullException {
     try {
@@ -101,7 +102,7 @@ public final class BlobWriter extends OutputStream {
     }
   }
 
-  /** Moves a file into the scope, in place of any writes. */
+  /** Moves an existing file into the scope, as an alternative to writing its content. */
   void adopt(PlainFile file) throws IOException {
     try {
       draft = Files.move(file.path(), scope.newDraft());
@@ -120,7 +121,7 @@ public final class BlobWriter extends OutputStream {
     return draft == null ? Blob.of(Arrays.copyOf(piece, filled)) : finishIn(scope);
   }
 
-  /** Returns the blob as a file of a scope, whatever its size. */
+  /** Returns the blob as a file in the given scope, even if it is small. */
   public Blob finishIn(FileFolder.Scope owner) throws IOException {
     try {
       if (filled > 0) {
@@ -134,7 +135,7 @@ public final class BlobWriter extends OutputStream {
     }
   }
 
-  /** Deletes what was written, unless it is finished. */
+  /** Deletes the temporary file, unless the blob has been finished. */
   public void discard() {
     if (draft != null) {
       var _ = draft.toFile().delete();

@@ -27,18 +27,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes files durable, so that they survive a loss of power. A file is durable when its content and
- * the entry in its directory are.
+ * File operations that survive a power failure. A file is durable once both its content and its
+ * directory entry have been synced.
  *
  * <p>A sync that fails throws a {@link DiskException}. The caller must then treat what it wrote as
  * lost, and write it again: Linux reports such an error once, and a second sync of the same data
- * succeeds although nothing was written.
+ * succeeds even though nothing was written.
  */
 public final class Disk {
   private static final Logger LOG = LoggerFactory.getLogger(Disk.class);
   private static final boolean IS_WINDOWS = OperatingSystem.WINDOWS.isCurrent();
 
-  /** The longest delay between retries. The delays double up to it, and total 1.3 seconds. */
+  /**
+   * Maximum delay between retries. The delay doubles up to this value, for a total of 1.3 seconds.
+   */
   private static final long MAX_DELAY_MILLIS = 640;
 
   @FunctionalInterface
@@ -49,11 +51,11 @@ public final class Disk {
   private Disk() {}
 
   /**
-   * Renames a file atomically, and replaces a file that has the new name. On Windows it waits a
-   * moment for other programs to close both.
+   * Renames a file atomically, replacing any existing target. On Windows, it retries briefly if
+   * another program has either file open.
    */
   private static void rename(Path from, Path to) throws IOException {
-    Path _ = patiently(() -> Files.move(from, to, ATOMIC_MOVE));
+    Path _ = retryIfInUse(() -> Files.move(from, to, ATOMIC_MOVE));
   }
 
   /**
@@ -70,7 +72,7 @@ public final class Disk {
    * Retries a call after a sharing violation on Windows, where virus scanners and the search
    * indexer briefly open each new file.
    */
-  private static <T> T patiently(FileCall<T> call) throws IOException {
+  private static <T> T retryIfInUse(FileCall<T> call) throws IOException {
     for (long delayMillis = 10; ; delayMillis *= 2) {
       try {
         return call.call();
@@ -87,9 +89,10 @@ public final class Disk {
   public static void sync(Path path) throws IOException {
     boolean isDirectory = Files.isDirectory(path);
     if (isDirectory && IS_WINDOWS) {
-      return; // Java cannot open a directory there.
+      return; // Java cannot open a directory on Windows.
     }
-    try (FileChannel channel = patiently(() -> FileChannel.open(path, IS_WINDOWS ? WRITE : READ))) {
+    try (FileChannel channel =
+        retryIfInUse(() -> FileChannel.open(path, IS_WINDOWS ? WRITE : READ))) {
       channel.force(true);
     } catch (FileSystemException | ClosedByInterruptException notSynced) {
       throw notSynced;
@@ -102,8 +105,8 @@ public final class Disk {
   }
 
   /**
-   * Writes a small file durably. After a loss of power it has its old content or the new one. Its
-   * directory must exist.
+   * Replaces a small file atomically and durably. After a power failure, the file has either its
+   * old or its new content. The directory must exist.
    */
   public static void replace(Path file, byte[] content) throws IOException {
     Path draft =
@@ -118,7 +121,7 @@ public final class Disk {
     sync(parent(file));
   }
 
-  /** Creates a directory and its parents durably, if they are missing. It returns the directory. */
+  /** Durably creates a directory and any missing parents, and returns the directory. */
   public static Path createDirectories(Path directory, FileAttribute<?>... attributes)
       throws IOException {
     List<Path> changed = new ArrayList<>();
@@ -137,8 +140,8 @@ public final class Disk {
   }
 
   /**
-   * Deletes a file, or a folder with all that is in it, and logs a failure. It follows no symlink,
-   * and also empties read-only folders, as archives often have them.
+   * Deletes a file or directory recursively, and logs any failure. Does not follow symlinks. Also
+   * deletes read-only directories, which extracted archives often contain.
    */
   static void deleteTree(Path path) {
     try {

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 public final class DiskFullException extends IOException {
   public DiskFullException(long size, @Nullable IOException cause) {
     super(
-        "The disk of this peer, or your share of it, has no room for %s bytes or more."
+        "This peer's disk, or your share of it, does not have enough free space. At least %s bytes are needed."
             .formatted(size),
         cause);
   }

@@ -8,16 +8,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Measures a disk on demand, at most ten times a second. That happens on another thread, so a disk
- * that hangs holds up no caller. Safe for use by many threads.
+ * Measures disk space on demand, at most ten times a second. The measurement runs on another
+ * thread, so that a hung disk does not block callers. Thread-safe.
  */
 public final class DiskGauge {
   private static final long MAX_AGE_NANOS = Duration.ofMillis(100).toNanos();
   private static final Executor THREADS =
       Executors.newCachedThreadPool(Thread.ofPlatform().name("grapevine-disk").daemon().factory());
 
-  private final Supplier<DiskRoom> probe;
-  private volatile DiskRoom latest = DiskRoom.UNKNOWN;
+  private final Supplier<DiskSpace> probe;
+  private volatile DiskSpace latest = DiskSpace.UNKNOWN;
 
   // These fields are guarded by this.
   private CompletableFuture<?> measurement = CompletableFuture.completedFuture(null);
@@ -25,21 +25,22 @@ public final class DiskGauge {
   private long begunAt = System.nanoTime() - MAX_AGE_NANOS;
 
   /**
-   * @param probe a function that measures the disk and may block. If it throws, the earlier value
-   *     stays
+   * @param probe measures the disk and may block. If it throws, the previous value is retained
    */
-  public DiskGauge(Supplier<DiskRoom> probe) {
+  public DiskGauge(Supplier<DiskSpace> probe) {
     this.probe = probe;
   }
 
-  /** The latest value, without waiting. If that is old, a later call gets a new one. */
-  public DiskRoom latest() {
+  /** Returns the last measurement without blocking, and triggers a refresh if it is stale. */
+  public DiskSpace latest() {
     var _ = refresh();
     return latest;
   }
 
-  /** A recent value, or the latest one if the disk does not answer within 100 ms. */
-  public DiskRoom current() {
+  /**
+   * Returns a fresh measurement, or the previous one if the disk does not respond within 100 ms.
+   */
+  public DiskSpace current() {
     refresh().join();
     return latest;
   }

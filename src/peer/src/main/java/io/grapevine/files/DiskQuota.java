@@ -9,52 +9,54 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shares out the free space on the disk of a {@link FileFolder}. Each request or job writes against
- * an {@link Allowance}. When that runs short, the cache gives way first, and then the files of
- * finished jobs. Safe for use by many threads.
+ * Allocates the free space on a {@link FileFolder}'s disk. Each request or job writes against an
+ * {@link Allowance}. When space runs low, cached files are evicted first, followed by the files of
+ * finished jobs. Thread-safe.
  */
 public final class DiskQuota {
-  private final Supplier<DiskRoom> disk;
+  private final Supplier<DiskSpace> disk;
   private final DiskGauge gauge;
   private final FileCache cache;
   private volatile Reclaimer reclaimer = Reclaimer.NONE;
 
-  /** The bytes that each client's requests have written, as long as those last. */
+  /** The number of bytes written by each client's in-flight requests. */
   private final Map<String, Long> arriving = new ConcurrentHashMap<>();
 
-  /** The bytes of the results that were given room, and have yet to arrive. */
+  /** The number of bytes reserved for results that have not arrived yet. */
   private final AtomicLong promised = new AtomicLong();
 
-  DiskQuota(Supplier<DiskRoom> disk, FileCache cache) {
+  DiskQuota(Supplier<DiskSpace> disk, FileCache cache) {
     this.disk = disk;
     this.gauge = new DiskGauge(disk);
     this.cache = cache;
   }
 
-  /** Measures the disk. The cache counts as free, since it gives way to everything. */
-  public DiskRoom room() {
+  /** Measures the disk. Cached files count as free space, because they can always be evicted. */
+  public DiskSpace diskSpace() {
     return disk.get().plus(cache.bytes());
   }
 
-  /** Like {@link #room}, but never waits, so the value may date from the call before. */
-  public DiskRoom latestRoom() {
+  /** Like {@link #diskSpace}, but never blocks, so the value may be stale. */
+  public DiskSpace latestDiskSpace() {
     return gauge.latest().plus(cache.bytes());
   }
 
   /**
-   * The bytes that the files of accepted jobs can still get, if all evictable files are evicted.
-   * Results that are on their way count as arrived, so the value may be negative.
+   * The number of bytes available for the files of accepted jobs if all evictable files were
+   * evicted. Space reserved for incoming results counts as used, so the value may be negative.
    */
   public long spaceLeft() {
-    return room().aboveReserve() - promised.get() + reclaimer.evictableBytes(Purpose.ACCEPTED_JOB);
+    return diskSpace().aboveReserve()
+        - promised.get()
+        + reclaimer.evictableBytes(Purpose.ACCEPTED_JOB);
   }
 
-  /** Whether a handler would find no room on the disk at this moment. */
+  /** Whether the disk is currently too full for a handler to write files. */
   public boolean isFull() {
     return disk.get().forFiles() < 0;
   }
 
-  /** Lets the store that has its files here make room for others. */
+  /** Sets the store that can evict its files from this folder to free disk space. */
   public void reclaimBy(Reclaimer store) {
     reclaimer = store;
   }
@@ -63,9 +65,12 @@ public final class DiskQuota {
     return reclaimer;
   }
 
-  /** An allowance that may use what this function leaves it. */
-  Allowance allow(ToLongFunction<DiskRoom> room, @Nullable Purpose purpose) {
-    return new Allowance(room, purpose, null);
+  /**
+   * Creates an allowance whose limit is computed from the disk's current space by the given
+   * function.
+   */
+  Allowance allow(ToLongFunction<DiskSpace> limit, @Nullable Purpose purpose) {
+    return new Allowance(limit, purpose, null);
   }
 
   /** See {@link FileFolder#openFor}. */
@@ -78,42 +83,45 @@ public final class DiskQuota {
 
   /** See {@link FileFolder#forResultOf}. */
   Allowance allowResult(boolean mayUseReserve) {
-    Allowance allowance = allow(DiskRoom::aboveReserve, Purpose.ACCEPTED_JOB);
+    Allowance allowance = allow(DiskSpace::aboveReserve, Purpose.ACCEPTED_JOB);
     allowance.mayUseReserve = mayUseReserve;
     return allowance;
   }
 
-  /** The room that one request or job may use. */
+  /** The disk space that one request or job may use. */
   public final class Allowance {
-    private volatile ToLongFunction<DiskRoom> room;
+    private volatile ToLongFunction<DiskSpace> limit;
 
     private volatile boolean mayUseReserve;
 
     private volatile boolean hasRunOut;
 
-    /** Its part of {@link #promised}. */
+    /** This allowance's share of {@link #promised}. */
     private final AtomicLong expected = new AtomicLong();
 
-    /** Absent if no stored file gives way to this allowance. */
+    /**
+     * Determines which stored files may be evicted for this allowance, or null if no files may be
+     * evicted.
+     */
     private final @Nullable Purpose purpose;
 
     private final @Nullable String client;
 
-    /** Its part of {@link #arriving}. Only the thread of the request uses this. */
+    /** This allowance's share of {@link #arriving}. Accessed only by the request thread. */
     private long arrived;
 
     private Allowance(
-        ToLongFunction<DiskRoom> room, @Nullable Purpose purpose, @Nullable String client) {
-      this.room = room;
+        ToLongFunction<DiskSpace> limit, @Nullable Purpose purpose, @Nullable String client) {
+      this.limit = limit;
       this.purpose = purpose;
       this.client = client;
     }
 
     /**
-     * Checks that so many more bytes fit. If that helps, it evicts cached files, and then stored
-     * ones.
+     * Ensures that the given number of additional bytes can be written, evicting cached and then
+     * stored files if that frees enough space.
      */
-    public void requireRoom(long bytes) throws DiskFullException {
+    public void requireSpace(long bytes) throws DiskFullException {
       long shortage = shortage(bytes);
       if (shortage > cache.bytes() && purpose != null) {
         reclaimer.reclaim(disk.get().free() + shortage, purpose);
@@ -131,8 +139,8 @@ public final class DiskQuota {
                   + promised.get()
                   - expected.get()) {
         mayUseReserve = false;
-        room = DiskRoom::forResults;
-        requireRoom(bytes);
+        limit = DiskSpace::forResults;
+        requireSpace(bytes);
       } else {
         hasRunOut = true;
         throw new DiskFullException(bytes, null);
@@ -140,25 +148,25 @@ public final class DiskQuota {
     }
 
     /**
-     * How much more the disk must have free for these bytes. A client gets only half of what is
-     * freed.
+     * The additional free space that is needed to write the given number of bytes. It is doubled
+     * for uploads, because a client may use only half of the freed space.
      */
     private long shortage(long bytes) {
-      return (Math.min(bytes, DiskRoom.UNKNOWN.free()) - room.applyAsLong(disk.get()))
+      return (Math.min(bytes, DiskSpace.UNKNOWN.free()) - limit.applyAsLong(disk.get()))
           * (client == null ? 1 : 2);
     }
 
     /**
-     * Like {@link #requireRoom}, before a transfer. Results also leave the room that others are
-     * about to fill, or all would begin and none would fit. The caller ends with {@link
-     * #expectNoMore}.
+     * Like {@link #requireSpace}, but called before a transfer. For results, it also reserves the
+     * space and respects other transfers' reservations. Otherwise many transfers could start and
+     * none would have space to finish. The caller must call {@link #expectNoMore} afterwards.
      */
     public void expect(long bytes) throws DiskFullException {
       if (purpose == null) {
-        requireRoom(bytes);
+        requireSpace(bytes);
       } else {
         expected.addAndGet(bytes);
-        requireRoom(promised.addAndGet(bytes));
+        requireSpace(promised.addAndGet(bytes));
       }
     }
 
@@ -170,14 +178,14 @@ public final class DiskQuota {
       promised.addAndGet(-Math.min(bytes, expected.getAndUpdate(it -> Math.max(0, it - bytes))));
     }
 
-    /** Whether this allowance was ever refused room. */
+    /** Whether a request against this allowance has ever failed for lack of disk space. */
     public boolean hasRunOut() {
       return hasRunOut;
     }
 
     /** Accounts for a piece that is about to be written. */
     void take(long bytes) throws DiskFullException {
-      requireRoom(bytes);
+      requireSpace(bytes);
       expectLess(bytes);
       countArriving(Math.max(FileFolder.MIN_FILE_BYTES, bytes));
     }

@@ -14,9 +14,9 @@ import java.util.SequencedMap;
 import java.util.function.Predicate;
 
 /**
- * The files that no job uses at the moment, but that a later job may want: blobs, and the spare
- * copies that attempts have left unchanged. Spare copies are evicted first, because they can be
- * made again without the network. Within each kind, eviction is LRU.
+ * Caches files that no job is using but a later job may need: blobs, and spare copies, which are
+ * input files that an attempt left unchanged. Spare copies are evicted first, because they can be
+ * recreated without the network. Within each kind, eviction is LRU.
  *
  * <p>Safe for use by many threads.
  */
@@ -25,15 +25,15 @@ final class FileCache {
   private static final long MAX_BYTES = 10L << 30;
   private static final Duration MAX_AGE = Duration.ofDays(7);
 
-  /** The sizes of the blobs by their paths, the least recently used first. */
+  /** The sizes of the blobs by path, least recently used first. */
   private final SequencedMap<Path, Long> blobs = new LinkedHashMap<>();
 
-  /** The spare copies by the paths of their blobs, in the same order. No deque is empty. */
+  /** The spare copies by blob path, least recently used first. No deque is empty. */
   private final SequencedMap<Path, Deque<PlainFile>> spares = new LinkedHashMap<>();
 
   private volatile long bytes;
 
-  /** The bytes that eviction could free. */
+  /** The number of bytes that eviction could free. */
   long bytes() {
     return bytes;
   }
@@ -79,7 +79,10 @@ final class FileCache {
     Disk.deleteTree(blob);
   }
 
-  /** Deletes files until at most so many bytes are left. */
+  /**
+   * Evicts files until the cache holds at most {@code limit} bytes and is within its limit on
+   * entries.
+   */
   synchronized void evictDownTo(long limit) {
     while (bytes > Math.max(0, limit) || blobs.size() + spares.size() > MAX_FILES) {
       if (spares.isEmpty()) {
@@ -91,11 +94,11 @@ final class FileCache {
   }
 
   /**
-   * Shrinks the cache to its share of the disk, and deletes the files whose modification times show
-   * that they were not used for long.
+   * Shrinks the cache to its share of the disk, and evicts files that have been unused for longer
+   * than {@link #MAX_AGE}, based on their modification times.
    */
-  synchronized void trim(DiskRoom room) {
-    evictDownTo(Math.min(MAX_BYTES, room.forNewJobs() / 4));
+  synchronized void trim(DiskSpace space) {
+    evictDownTo(Math.min(MAX_BYTES, space.forNewJobs() / 4));
     Instant time = Instant.now().minus(MAX_AGE);
     Predicate<Path> isOld = file -> file.toFile().lastModified() < time.toEpochMilli();
     while (!spares.isEmpty() && isOld.test(spares.firstEntry().getValue().element().path())) {

@@ -3,9 +3,9 @@ package io.grapevine.files;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** A file of the user has changed while it was read for a job. The message names it. */
+/** Signals that a user's file was modified while it was being read for a job. */
 public final class FileChangedException extends IOException {
   FileChangedException(Path path) {
-    super(path + " has changed while it was sent. Finish writing it first");
+    super(path + " changed while it was being sent. Finish writing it first");
   }
 }

@@ -40,28 +40,32 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
- * The folder in which a peer has its blobs, each under its digest. Safe for use by many threads.
+ * A peer's content-addressed blob directory, in which each file is named by its digest.
+ * Thread-safe.
  *
  * <pre>
- * 9f86d081…                  of this peer's own jobs. With SQLite, these are part of the store
- * cache/REQUESTER/2c26b46b…  that its worker has got from another requester, or has made for it
+ * 9f86d081…                  blobs of this peer's own jobs; with SQLite, part of the store
+ * cache/REQUESTER/2c26b46b…  blobs fetched from, or produced for, another requester
  * cache/spares/              copies that attempts have left unchanged; emptied at each start
  * tmp/                       unfinished blobs and workspaces; emptied at each start
  * </pre>
  *
- * <p>Blobs are written and found through a {@link Scope}, which <em>pins</em> them, and a pinned
- * blob is deleted only if it is damaged. The scope of an HTTP request is closed by its owner. That
- * of a job ends a few seconds after the job has left this process. Contents travel through the
- * cores as plain values, which cannot release anything, so the folder asks its peer which jobs it
- * still has.
+ * <p>Blobs are written and looked up through a {@link Scope}, which <em>pins</em> them. A pinned
+ * blob is deleted only if it is corrupt. An HTTP request's scope is closed explicitly. A job's
+ * scope ends a few seconds after the job has left this process. The scheduler and the worker pass
+ * contents around as plain values and never release them, so the folder periodically asks its peer
+ * which jobs are still active.
  *
- * <p>For example, a worker fetches a video, runs its handler, and sends the result. Both are pinned
- * until the requester has acknowledged that. They then join the {@link FileCache}, where the next
- * job of that requester may find them. The requester keeps no cache: without a pin, its blobs are
- * either the store's, or are deleted. The {@link DiskQuota} decides whether a blob may be written.
+ * <p>For example, a worker fetches a video, runs its handler, and sends the result. Both files stay
+ * pinned until the requester has acknowledged the result. They then move to the {@link FileCache},
+ * where that requester's next job may find them. The requester has no cache: an unpinned blob
+ * either belongs to the store or is deleted. The {@link DiskQuota} decides whether a blob may be
+ * written.
  */
 public final class FileFolder implements AutoCloseable {
-  /** Each file counts as at least so many bytes, since it takes a whole block of the disk. */
+  /**
+   * Minimum size that is accounted for each file, because a file occupies at least one disk block.
+   */
   public static final int MIN_FILE_BYTES = 4 << 10;
 
   /** A job's scope ends once this many consecutive sweeps have found it unused. */
@@ -71,8 +75,9 @@ public final class FileFolder implements AutoCloseable {
       CompletableFuture.delayedExecutor(2, TimeUnit.SECONDS, Thread::startVirtualThread);
 
   /**
-   * Pins take memory. Above this number, only scopes with {@link #FEW_PINS} get more. Uploads stop
-   * at half of it, so that accepted jobs go on.
+   * Limit on the total number of pins, to bound memory use. Beyond it, only scopes with fewer than
+   * {@link #FEW_PINS} pins can add more. Uploads are limited to half of it, so that accepted jobs
+   * can continue.
    */
   private static final int MAX_PINS = 300_000;
 
@@ -93,7 +98,10 @@ public final class FileFolder implements AutoCloseable {
   private final Map<Name, Integer> pinCounts = new HashMap<>();
   private int allPins;
 
-  /** The blobs of own jobs that no row can name yet, and that therefore go with their last pin. */
+  /**
+   * Blobs of this peer's own jobs that no database row references yet. They are deleted when their
+   * last pin is released.
+   */
   private final Set<Name> scratch = new HashSet<>();
 
   private record Name(Path area, Digest digest) {
@@ -103,7 +111,8 @@ public final class FileFolder implements AutoCloseable {
   }
 
   /**
-   * @param peer the peer that distinguishes the scopes of one job
+   * @param peer the worker that sent the blobs, which distinguishes several scopes of the same job,
+   *     or null
    */
   private record JobOwner(JobId job, Path area, @Nullable PeerId peer) {}
 
@@ -113,16 +122,16 @@ public final class FileFolder implements AutoCloseable {
   }
 
   /**
-   * Opens a folder that no other process uses. It is created when it is needed.
+   * Opens a folder, which no other process may use. The directory is created on demand.
    *
-   * @param isStore whether the blobs of own jobs have to survive a power cut
+   * @param isStore whether the blobs of this peer's own jobs must survive a power failure
    */
   public FileFolder(Path root, boolean isStore) {
-    this(root, isStore, () -> DiskRoom.of(Files.exists(root) ? root : root.resolveSibling("")));
+    this(root, isStore, () -> DiskSpace.of(Files.exists(root) ? root : root.resolveSibling("")));
   }
 
-  /** A folder whose disk is measured by this probe. */
-  public FileFolder(Path root, boolean isStore, Supplier<DiskRoom> disk) {
+  /** Opens a folder that measures its disk space with the given function. */
+  public FileFolder(Path root, boolean isStore, Supplier<DiskSpace> disk) {
     this.root = root.toAbsolutePath();
     this.isStore = isStore;
     this.quota = new DiskQuota(disk, cache);
@@ -144,7 +153,7 @@ public final class FileFolder implements AutoCloseable {
     return Stream.ofNullable(folder.toFile().list()).flatMap(Stream::of).map(folder::resolve);
   }
 
-  /** The digest in the name of a file; empty if that is no blob. */
+  /** Parses the digest from a file name. Returns an empty stream if the file is not a blob. */
   static Stream<Digest> digestOf(Path file) {
     return Stream.of(file.toFile().getName()).filter(BLOB_NAME.asMatchPredicate()).map(Digest::new);
   }
@@ -159,48 +168,52 @@ public final class FileFolder implements AutoCloseable {
 
   // Scopes
 
-  /** Opens a scope that lasts until it is closed, and may use what this function leaves it. */
-  public Scope open(ToLongFunction<DiskRoom> room) {
-    return new Scope(new Object(), root, quota.allow(room, Purpose.ACCEPTED_JOB));
+  /**
+   * Opens a scope that lasts until it is closed. The given function computes how many bytes it may
+   * use.
+   */
+  public Scope open(ToLongFunction<DiskSpace> limit) {
+    return new Scope(new Object(), root, quota.allow(limit, Purpose.ACCEPTED_JOB));
   }
 
   /**
-   * Opens a scope for one request. A client may use no more of the disk than remains free, so that
-   * it cannot crowd out the others.
+   * Opens a scope for one request. A client's total usage may not exceed the space that remains
+   * free, so that it cannot crowd out other clients.
    *
-   * @param stored a function that supplies the bytes that the client has in the store and that
-   *     cannot be deleted yet. It is called once at most
+   * @param stored supplies the total size of the client's stored data that cannot be deleted yet.
+   *     It is called at most once
    */
   public Scope openFor(String client, LongSupplier stored) {
     Supplier<Long> inStore = SingletonSupplier.of(() -> isStore ? stored.getAsLong() : 0L);
     return new Scope(new Object(), root, quota.allowUpload(client, inStore));
   }
 
-  /** The scope of a job of this requester. It needs no closing. */
+  /** Returns the scope of one of this requester's jobs. It does not need to be closed. */
   public Scope of(JobId job) {
-    return new Scope(new JobOwner(job, root, null), root, quota.allow(DiskRoom::forFiles, null));
+    return new Scope(new JobOwner(job, root, null), root, quota.allow(DiskSpace::forFiles, null));
   }
 
-  /** Like {@link #of(JobId)}, but it may wait for the store to make room. */
+  /** Like {@link #of(JobId)}, but writes may block while the store frees disk space. */
   public Scope forUploadOf(JobId job) {
     return new Scope(
-        new JobOwner(job, root, null), root, quota.allow(DiskRoom::forFiles, Purpose.UPLOAD));
+        new JobOwner(job, root, null), root, quota.allow(DiskSpace::forFiles, Purpose.UPLOAD));
   }
 
   /**
-   * The scope of what one worker has sent for a job of this requester. It needs no closing, and
-   * leaves the disk's reserve alone.
+   * Returns the scope for the result that a worker sends for one of this requester's jobs. It does
+   * not need to be closed, and normally does not use the disk's reserve.
    *
-   * @param mayUseReserve whether it gets half of the reserve if finished jobs will never free
-   *     enough. Waiting payloads would otherwise block their own results
+   * @param mayUseReserve whether the result may use half of the reserve if evicting finished jobs
+   *     could never free enough space. Without this, the payloads of waiting jobs could fill the
+   *     disk and leave no room for those jobs' results
    */
   public Scope forResultOf(JobId job, PeerId worker, boolean mayUseReserve) {
     return new Scope(new JobOwner(job, root, worker), root, quota.allowResult(mayUseReserve));
   }
 
   /**
-   * The scope of an attempt at this worker, which sees only its requester's blobs. It needs no
-   * closing.
+   * Returns the scope of an attempt on this worker, which can access only its requester's blobs. It
+   * does not need to be closed.
    */
   public Scope of(Assignment attempt, PeerId self) {
     Path area =
@@ -210,11 +223,11 @@ public final class FileFolder implements AutoCloseable {
     return new Scope(
         new JobOwner(attempt.attempt().job(), area, null),
         area,
-        quota.allow(DiskRoom::forFiles, area.equals(root) ? Purpose.ACCEPTED_JOB : null));
+        quota.allow(DiskSpace::forFiles, area.equals(root) ? Purpose.ACCEPTED_JOB : null));
   }
 
   /**
-   * Adds a peer that uses this folder. No scope of a job ends before the first is added.
+   * Registers a peer that uses this folder. Job scopes are not swept until a peer is registered.
    *
    * @param hasJob whether the peer may still read the blobs of a job; may block for a moment
    */
@@ -223,7 +236,10 @@ public final class FileFolder implements AutoCloseable {
     scheduleSweep();
   }
 
-  /** Schedules the next sweep if there are files, so a peer with only small jobs never sweeps. */
+  /**
+   * Schedules the next sweep only if there are cached or pinned files. A peer with only small jobs
+   * therefore never sweeps.
+   */
   private void scheduleSweep() {
     if ((cache.bytes() > 0 || !pinsByOwner.isEmpty())
         && !peers.isEmpty()
@@ -242,7 +258,7 @@ public final class FileFolder implements AutoCloseable {
     }
   }
 
-  /** Ends the scopes of the jobs that are gone, and shrinks the cache to its limit. */
+  /** Closes the scopes of jobs that have left this process, and shrinks the cache to its limit. */
   void sweep(Predicate<JobId> isPresent) {
     pinsByOwner.forEach(
         (owner, pins) -> {
@@ -254,7 +270,7 @@ public final class FileFolder implements AutoCloseable {
             }
           }
         });
-    cache.trim(quota.room());
+    cache.trim(quota.diskSpace());
   }
 
   private synchronized Pins pinsOf(Object owner) {
@@ -289,7 +305,7 @@ public final class FileFolder implements AutoCloseable {
       } else if (name.area().equals(root)) {
         orphans.suspect(name.digest());
       } else {
-        // The time of the file keeps the order of the cache for the next start.
+        // Update the modification time, so that the LRU order survives a restart.
         var _ = name.path().toFile().setLastModified(System.currentTimeMillis());
         cache.add(name.path());
       }
@@ -313,7 +329,10 @@ public final class FileFolder implements AutoCloseable {
     return orphans;
   }
 
-  /** A cleaner of temporary files may have removed a folder, so each use looks for it. */
+  /**
+   * Creates the folder if it is missing. Called on every use, because a temp file cleaner may have
+   * removed it.
+   */
   private static Path existing(Path folder) throws IOException {
     if (!Files.isDirectory(folder)) {
       PrivateFiles.createDirectories(folder);
@@ -321,14 +340,19 @@ public final class FileFolder implements AutoCloseable {
     return folder;
   }
 
-  /** Stops the sweeps, so that the next process finds the files of unacknowledged results. */
+  /**
+   * Stops the sweeps, so that the files of unacknowledged results stay on disk for the next
+   * process.
+   */
   @Override
   public void close() {
     peers.clear();
     orphans.close();
   }
 
-  /** Writes, finds and pins blobs for one request or job. It costs nothing until it has a file. */
+  /**
+   * Writes, looks up and pins blobs for one request or job. It holds no resources until it is used.
+   */
   public final class Scope implements Blob.Source, AutoCloseable {
     private final Object owner;
     private final Path area;
@@ -358,21 +382,21 @@ public final class FileFolder implements AutoCloseable {
       return file(digest, size).exists();
     }
 
-    /** Whether this very scope has written or pinned a blob. */
+    /** Whether the blob exists and was written or pinned by this particular scope. */
     public boolean holds(Digest digest, long size) {
       synchronized (FileFolder.this) {
         return pinsOf(owner).names.contains(new Name(area, digest)) && exists(digest, size);
       }
     }
 
-    /** Pins a blob if the folder has it, and returns whether it has. */
+    /** Pins a blob if it exists in the folder, and returns whether it does. */
     public boolean pin(Digest digest, long size) throws DiskFullException {
       synchronized (FileFolder.this) {
         if (!exists(digest, size)) {
           return false;
         }
         addPin(owner, new Name(area, digest));
-        // Until it was pinned, the cache could still evict it.
+        // Check again, because the cache may have evicted the blob just before it was pinned.
         return exists(digest, size);
       }
     }
@@ -390,15 +414,18 @@ public final class FileFolder implements AutoCloseable {
       }
     }
 
-    /** Pins a blob, and copies it here first if the folder lacks it. */
+    /** Pins a blob, first copying it into the folder if it is missing. */
     private void add(Blob blob) throws IOException {
       if (!pin(blob.digest(), blob.size())
           && !writeFile(blob.bytes().stream()::transferTo).digest().equals(blob.digest())) {
-        throw new IOException("a file has changed while it was copied");
+        throw new IOException("a file changed while it was being copied");
       }
     }
 
-    /** Pins or copies all blobs of a content, and returns it as it is in this scope. */
+    /**
+     * Pins or copies all of the content's blobs, and returns a copy of the content that reads them
+     * from this scope.
+     */
     public Content add(Content content) throws IOException {
       for (Iterator<Blob> each = content.blobs().iterator(); each.hasNext(); ) {
         add(each.next());
@@ -406,7 +433,7 @@ public final class FileFolder implements AutoCloseable {
       return content.withBlobsIn(this);
     }
 
-    /** Pins or copies blobs, and makes them survive a power cut, so that a row may name them. */
+    /** Pins or copies blobs and fsyncs them, so that database rows can safely reference them. */
     public void addDurably(Stream<Blob> blobs) throws IOException {
       for (Iterator<Blob> each = blobs.iterator(); each.hasNext(); ) {
         Blob blob = each.next();
@@ -432,7 +459,7 @@ public final class FileFolder implements AutoCloseable {
       return write(bytes, false);
     }
 
-    /** Writes a blob into the folder, whatever its size. */
+    /** Writes a blob to a file in the folder, even if it is small. */
     public Blob writeFile(Producer bytes) throws IOException {
       return write(bytes, true);
     }
@@ -447,12 +474,18 @@ public final class FileFolder implements AutoCloseable {
       }
     }
 
-    /** Moves a file here that has no other name by which it could be changed. */
+    /**
+     * Moves a file into the folder. The file must have no other hard link through which it could be
+     * modified.
+     */
     void adopt(PlainFile file) throws IOException {
       writer().adopt(file);
     }
 
-    /** Moves the copy of a blob into the cache, for the next attempt of this requester. */
+    /**
+     * Moves an unchanged copy of a blob into the cache, so that a later attempt for the same
+     * requester can reuse it.
+     */
     void addSpare(PlainFile copy) throws IOException {
       PlainFile spare = copy.moveTo(existing(spares()).resolve(UUID.randomUUID().toString()));
       cache.addSpare(new Name(area, copy.digest()).path(), spare);
@@ -469,12 +502,18 @@ public final class FileFolder implements AutoCloseable {
       return spare;
     }
 
-    /** Creates an empty folder, which the caller deletes. After a crash, the next start does. */
+    /**
+     * Creates an empty temporary folder, which the caller must delete. Leftovers from a crash are
+     * deleted at the next start.
+     */
     public Path newFolder() throws IOException {
       return Files.createTempDirectory(existing(root.resolve("tmp")), "grapevine-job-");
     }
 
-    /** Accounts for a piece that is about to be written. That also keeps the scope from ending. */
+    /**
+     * Accounts for a piece that is about to be written, and keeps the scope from being swept as
+     * idle.
+     */
     void take(long bytes) throws DiskFullException {
       allowance.take(bytes);
       var _ = pinsOf(owner);
@@ -489,14 +528,17 @@ public final class FileFolder implements AutoCloseable {
     }
 
     /**
-     * A mere cache needs no fsync, since its reads are checked. But a row may name the file that is
-     * replaced.
+     * Whether a new blob must be fsynced. A cached blob normally need not be, because reads verify
+     * its checksums. The exception is a blob that replaces an existing file, which a database row
+     * may reference.
      */
     boolean needsSync(Digest digest) {
       return isOfStore() || Files.exists(new Name(area, digest).path());
     }
 
-    /** Gives a draft its name. It replaces an earlier file, which might be damaged. */
+    /**
+     * Renames a temporary file to its digest, replacing any existing file, which might be corrupt.
+     */
     void install(Path draft, Digest digest) throws IOException {
       Name name = new Name(existing(area), digest);
       synchronized (FileFolder.this) {

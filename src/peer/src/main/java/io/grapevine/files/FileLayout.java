@@ -17,10 +17,10 @@ import java.util.Locale;
 import java.util.Set;
 
 /**
- * Chooses the paths for the files of one value. They lie side by side in a new folder, because
- * tools look for an index or a segment beside their input. A name that is taken begins a further
- * folder, which also gets the files after it. So the segments of two playlists stay apart, and
- * files of one name sort in their original order. Not thread-safe.
+ * Chooses the paths for the files of a payload or result. They are placed together in a new folder,
+ * because tools expect an index or a segment next to their input file. A duplicate name starts
+ * another folder, which also receives all subsequent files. This keeps the segments of two
+ * playlists apart, and files with the same name sort in their original order. Not thread-safe.
  *
  * <pre>
  * files-4711/video.m3u8
@@ -40,7 +40,9 @@ public final class FileLayout {
     folder = first;
   }
 
-  /** Copies files into new folders within this one, and returns their absolute paths in order. */
+  /**
+   * Copies files into new folders under {@code parent}, and returns their absolute paths in order.
+   */
   public static List<Path> save(List<FileEntry> files, Path parent) throws IOException {
     FileLayout layout = new FileLayout(parent);
     List<Path> paths = new ArrayList<>();
@@ -52,17 +54,17 @@ public final class FileLayout {
 
   /** Returns an unused path with this {@linkplain FileEntry#baseName base name}. */
   Path newPath(String name) throws IOException {
-    String key = folded(name);
+    String key = normalizedName(name);
     if (taken.contains(key)) {
       taken.clear();
-      // A copy of a folder is empty, and as private as the original.
+      // Files.copy on a directory creates an empty directory with the same restrictive permissions.
       folder = Files.copy(first, Path.of(String.format(Locale.ROOT, "%s_%06d", first, ++folders)));
     }
     taken.add(key);
     try {
       return folder.resolve(name);
     } catch (InvalidPathException _) {
-      // In the locale C, which containers often have, only a URI can name a file beyond ASCII.
+      // In the C locale, which many containers use, a non-ASCII path can only be built from a URI.
       return Path.of(
           URI.create(
               folder.toUri() + HexFormat.of().withPrefix("%").formatHex(name.getBytes(UTF_8))));
@@ -70,10 +72,10 @@ public final class FileLayout {
   }
 
   /**
-   * Returns a form in which two names are equal if a file system may take them for the same. Some
-   * ignore case and Unicode normalization.
+   * Normalizes a file name for comparison, because some file systems ignore case and Unicode
+   * normalization.
    */
-  public static String folded(String name) {
+  public static String normalizedName(String name) {
     return Normalizer.normalize(name, Normalizer.Form.NFC).toLowerCase(Locale.ROOT);
   }
 }

@@ -10,10 +10,14 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 
-/** Reads the files of the application, which are copied only if the store lacks them. */
+/**
+ * Reads application files in place, so that they are copied only if the store does not already have
+ * them.
+ */
 public final class ForeignFile {
   /**
-   * The latest large files by path and version, so that one that many jobs share is hashed once.
+   * Caches the hashes of recent large files by path and version, so that a file shared by many jobs
+   * is hashed only once.
    */
   private static final Map<List<Object>, PlainFile> HASHED =
       Collections.synchronizedMap(new BoundedMap<>(64));
@@ -21,9 +25,9 @@ public final class ForeignFile {
   private ForeignFile() {}
 
   /**
-   * Hashes a regular file where it is. Reading the blob fails if the file has changed since.
+   * Hashes a regular file in place. Reading the returned blob fails if the file has changed since.
    *
-   * @throws IOException with the file's path, if it is no readable file or is still being written
+   * @throws IOException if the path is not a readable file, or the file is still being written
    */
   public static Blob read(Path path) throws IOException {
     if (!Files.isRegularFile(path) || Files.size(path) <= Bytes.MAX_PIECE) {

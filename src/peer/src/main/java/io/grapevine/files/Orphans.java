@@ -14,12 +14,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /**
- * The blobs in a folder that the store may no longer name: those that have lost a pin or a use.
- * Only these need a look. A crash forgets them, so the whole folder is also listed at the start,
- * and then once a day, in portions. Thread-safe.
+ * Tracks blobs that may be orphaned because they have lost a pin or a reference, so that garbage
+ * collection only needs to check these candidates. The set is lost in a crash, so the whole folder
+ * is also scanned in batches at startup and then once a day. Thread-safe.
  */
 public final class Orphans implements AutoCloseable {
-  private static final int PORTION = 500;
+  private static final int BATCH_SIZE = 500;
   private static final Duration LISTING_INTERVAL = Duration.ofDays(1);
 
   private final Path folder;
@@ -34,7 +34,7 @@ public final class Orphans implements AutoCloseable {
     this.folder = folder;
   }
 
-  /** Adds a blob that needs a look. Never waits. */
+  /** Marks a blob as possibly orphaned. Never blocks. */
   public void suspect(Digest digest) {
     suspects.add(digest);
   }
@@ -43,20 +43,20 @@ public final class Orphans implements AutoCloseable {
     return !suspects.isEmpty() || unlisted.hasNext();
   }
 
-  /** Removes and returns up to 500 blobs, which may be none. */
+  /** Removes and returns the next batch of up to 500 candidates, which may be empty. */
   public synchronized List<Digest> next() {
     if (System.nanoTime() - nextListingAt >= 0) {
       beginListing();
     }
-    List<Digest> portion = new ArrayList<>(suspects.stream().limit(PORTION).toList());
-    portion.forEach(suspects::remove);
-    while (portion.size() < PORTION && unlisted.hasNext()) {
-      FileFolder.digestOf(unlisted.next()).forEach(portion::add);
+    List<Digest> batch = new ArrayList<>(suspects.stream().limit(BATCH_SIZE).toList());
+    batch.forEach(suspects::remove);
+    while (batch.size() < BATCH_SIZE && unlisted.hasNext()) {
+      FileFolder.digestOf(unlisted.next()).forEach(batch::add);
     }
     if (!unlisted.hasNext()) {
       close();
     }
-    return portion;
+    return batch;
   }
 
   @SuppressWarnings("StreamResourceLeak")
@@ -67,11 +67,11 @@ public final class Orphans implements AutoCloseable {
       listing = Files.list(folder);
       unlisted = listing.iterator();
     } catch (IOException _) {
-      // The folder is created for its first blob.
+      // The folder does not exist until its first blob is written.
     }
   }
 
-  /** Ends a listing that is in progress. */
+  /** Aborts any directory scan in progress. */
   @Override
   public synchronized void close() {
     unlisted = Collections.emptyIterator();

@@ -17,9 +17,9 @@ import java.util.Map;
 import java.util.stream.IntStream;
 
 /**
- * An ordinary file that had the bytes of a blob when this peer last read or wrote it. Unlike a
- * {@link BlobFile}, it is within reach of the user's code, which may change it at any time. So its
- * checksums are kept in memory, and every later read is compared with them.
+ * An ordinary file that contained a blob's data when this peer last read or wrote it. Unlike a
+ * {@link BlobFile}, it is accessible to user code, which may modify it at any time. Its checksums
+ * are therefore held in memory, and every later read is verified against them.
  */
 final class PlainFile implements Bytes.Source {
   private final Path path;
@@ -37,9 +37,10 @@ final class PlainFile implements Bytes.Source {
   }
 
   /**
-   * Hashes a regular file where it is.
+   * Hashes a regular file in place.
    *
-   * @throws IOException with the file's path, also if the file changes meanwhile
+   * @throws IOException if the path is not a readable file, or the file changes while it is being
+   *     hashed
    */
   static PlainFile hash(Path path) throws IOException {
     if (!Files.isRegularFile(path)) {
@@ -71,7 +72,7 @@ final class PlainFile implements Bytes.Source {
     }
   }
 
-  /** Passes on so many bytes, and returns the checksums of their pieces. */
+  /** Copies {@code size} bytes, and returns the checksum of each piece. */
   private static int[] transfer(InputStream in, long size, OutputStream out) throws IOException {
     int[] crcs = new int[Math.toIntExact(Math.ceilDiv(size, BlobFile.PIECE))];
     byte[] piece = new byte[(int) Math.min(size, BlobFile.PIECE)];
@@ -84,9 +85,9 @@ final class PlainFile implements Bytes.Source {
   }
 
   /**
-   * Returns attributes of a file that differ once it has been replaced or changed. They include the
+   * Returns file attributes that change when the file is replaced or modified. They include the
    * change time (ctime), which a program cannot restore. File times are coarse and can miss a write
-   * through a mapping, so equal versions prove nothing without {@link #isIntact}.
+   * through a memory mapping, so callers must confirm a match with {@link #isIntact}.
    */
   static Map<String, Object> version(Path path) throws IOException {
     return Files.readAttributes(
@@ -109,12 +110,12 @@ final class PlainFile implements Bytes.Source {
     return size;
   }
 
-  /** The blob, whose reads fail once the file has changed. */
+  /** Returns the file as a blob. Reading the blob fails once the file has changed. */
   Blob blob() {
     return new Blob(Bytes.of(this, size), digest);
   }
 
-  /** The bytes that make a {@link BlobFile} of this file when they are appended. */
+  /** Returns the checksum trailer that turns this file into a {@link BlobFile} when appended. */
   byte[] trailer() {
     return BlobFile.trailer(IntStream.of(crcs), digest);
   }

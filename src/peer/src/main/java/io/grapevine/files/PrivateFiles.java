@@ -18,9 +18,10 @@ import java.nio.file.attribute.UserPrincipal;
 import java.util.Objects;
 
 /**
- * Creates files and directories that other users of the machine cannot read, and refuses those that
- * other users may have planted. The user root is trusted, since containers get their volumes from
- * it. On Windows, new files get an {@link OwnerAcl}, and existing ones are not checked.
+ * Creates files and directories that other users of the machine cannot read, and rejects existing
+ * ones that other users may have planted. Files owned by root are trusted, because container
+ * volumes are owned by root. On Windows, new files get an {@link OwnerAcl}, and existing ones are
+ * not checked.
  */
 public final class PrivateFiles {
   private static final String ROOT = "root";
@@ -102,7 +103,8 @@ public final class PrivateFiles {
     boolean isShared =
         found.permissions().contains(OTHERS_WRITE)
             || (found.permissions().contains(GROUP_WRITE) && !found.group().equals(own.group()));
-    // Kubernetes mounts a volume as a root-owned directory with mode 777.
+    // Allow a writable directory owned by root, because Kubernetes mounts volumes that way, with
+    // mode 777.
     boolean isVolume = found.isDirectory() && !found.owner().equals(own.owner());
     if (isShared && !isVolume) {
       throw new UnsafeFileException(
@@ -116,7 +118,7 @@ public final class PrivateFiles {
     if (!owner.equals(own.owner()) && !owner.getName().equals(ROOT)) {
       throw new UnsafeFileException(
           ("%s belongs to the user %s, not to %s. Run Grapevine as that user or in another"
-                  + " directory. If you trust the content, take it over with chown.")
+                  + " directory. If you trust the content, change its owner with chown.")
               .formatted(path.toAbsolutePath(), owner.getName(), own.owner().getName()));
     }
   }

@@ -1,33 +1,33 @@
 package io.grapevine.files;
 
-/** Port: frees room on the disk of a {@link FileFolder}, by evicting the files of finished jobs. */
+/** Frees space on a {@link FileFolder}'s disk by evicting the files of finished jobs. */
 public interface Reclaimer {
-  /** For a folder that has no files of the store. */
+  /** A no-op implementation, for a folder that holds none of the store's files. */
   Reclaimer NONE = new Reclaimer() {};
 
-  /** What the room is wanted for. */
+  /** What the space is needed for, which determines the files that may be evicted. */
   enum Purpose {
-    /** Only released files and the payloads of successes give way to an upload. */
+    /** An upload, which may evict only released files and the payloads of successful jobs. */
     UPLOAD,
-    /** Every file that need not stay gives way to those of a job that was accepted. */
+    /** An accepted job, which may evict any file that is not guaranteed to be retained. */
     ACCEPTED_JOB
   }
 
   /**
-   * Evicts files until the {@linkplain DiskQuota#room disk} has so many bytes free, or none if that
-   * is out of reach. It waits for two seconds at most, after which the eviction goes on in the
-   * background.
+   * Evicts files until the {@linkplain DiskQuota#diskSpace disk} has {@code wantedFree} bytes free,
+   * or evicts nothing if that target is unreachable. Blocks for at most two seconds, after which
+   * eviction continues in the background.
    */
   default void reclaim(long wantedFree, Purpose purpose) {}
 
-  /** The bytes that could be evicted now. Never waits. */
+  /** The number of bytes that could be evicted now. Never blocks. */
   default long evictableBytes(Purpose purpose) {
     return 0;
   }
 
   /**
-   * The further bytes that time alone will free or make evictable, mostly within an hour. Never
-   * waits.
+   * The number of additional bytes that will be freed or become evictable as retention periods
+   * expire, usually within an hour. Never blocks.
    */
   default long expiringBytes() {
     return 0;

@@ -19,14 +19,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Creates temporary folders that last as long as this process. They share a private root, in which
- * the process locks a file. A process that is killed cannot delete its root, so the next one
- * deletes all roots of its user that are no longer locked.
+ * the process locks a file. A process that is killed cannot delete its root, so the next process
+ * deletes all of the same user's roots that are no longer locked.
  */
 public final class TemporaryFolders {
   private static final String PREFIX = "grapevine-process-";
   private static final String LOCK = "lock";
 
-  /** These stay open, because closing any channel of a file releases this process's lock on it. */
+  /**
+   * The locked channels. They stay open, because closing any channel to a file releases this
+   * process's lock on it.
+   */
   private static final List<FileChannel> LOCKED = new ArrayList<>();
 
   private static @Nullable Path root;
@@ -34,7 +37,10 @@ public final class TemporaryFolders {
 
   private TemporaryFolders() {}
 
-  /** The parent for short-lived folders, which their users create and delete themselves. */
+  /**
+   * Returns the parent directory for short-lived folders, which callers create and delete
+   * themselves.
+   */
   public static synchronized Path root() throws IOException {
     if (root == null || Files.notExists(root)) {
       root = createRoot(Path.of(System.getProperty("java.io.tmpdir")));
@@ -51,8 +57,8 @@ public final class TemporaryFolders {
   }
 
   /**
-   * Names a folder that is not created yet. Where no temporary file can be written, only its use
-   * fails.
+   * Returns a path for a new folder without creating it. Does not throw if the temp directory is
+   * unwritable; only using the path fails then.
    */
   public static synchronized Path newPath() {
     try {
@@ -65,19 +71,23 @@ public final class TemporaryFolders {
   static synchronized Path createRoot(Path parent) throws IOException {
     Path own = Files.createTempDirectory(parent, PREFIX);
     own.toFile().deleteOnExit();
-    // Other shutdown hooks still use the files, and deleteOnExit takes effect after all of them.
+    // Other shutdown hooks may still be using the files, so only mark them here. Deletion by
+    // deleteOnExit happens after all hooks have finished.
     Runtime.getRuntime()
         .addShutdownHook(new Thread(() -> tree(own).forEach(it -> it.toFile().deleteOnExit())));
     try (DirectoryStream<Path> roots = Files.newDirectoryStream(parent, PREFIX + "*")) {
       roots.forEach(other -> deleteIfAbandoned(other, own));
       lock(own);
     } catch (IOException _) {
-      // The folder also works where it cannot be locked, but then it outlasts a kill.
+      // The folder is usable without a lock, but is then not cleaned up if this process is killed.
     }
     return own;
   }
 
-  /** The file gets its name only once it is locked, so no other process finds it unlocked. */
+  /**
+   * Creates the lock file under a temporary name and renames it once locked, so that no other
+   * process sees it unlocked.
+   */
   private static void lock(Path own) throws IOException {
     Path file = own.resolve(LOCK + ".new");
     FileChannel channel = FileChannel.open(file, CREATE_NEW, WRITE);
@@ -93,7 +103,7 @@ public final class TemporaryFolders {
         tree(other).reversed().forEach(it -> it.toFile().delete());
       }
     } catch (IOException _) {
-      // Another process is just creating or deleting it.
+      // Another process is creating or deleting the folder concurrently.
     }
   }
 
@@ -109,7 +119,7 @@ public final class TemporaryFolders {
     }
   }
 
-  /** Lists each folder before its content, and follows no symlink. */
+  /** Lists a directory tree with parents before their children. Does not follow symlinks. */
   private static List<Path> tree(Path folder) {
     try (Stream<Path> paths = Files.walk(folder)) {
       return paths.toList();

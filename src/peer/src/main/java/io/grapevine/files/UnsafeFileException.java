@@ -2,7 +2,9 @@ package io.grapevine.files;
 
 import java.io.IOException;
 
-/** Another user owns a file, or has access to it. The message says what to do. */
+/**
+ * Signals that another user owns a file or has access to it. The message explains how to fix this.
+ */
 public final class UnsafeFileException extends IOException {
   private static final long serialVersionUID = 1L;
 

@@ -24,30 +24,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The folder of one attempt. It lays out the attempt's files and collects its results, for Python
- * tasks, commands and Java handlers alike. It is within the {@link FileFolder}, and thus on the
- * disk that the worker measures. Thread-safe.
+ * The working directory of one attempt. It stages the attempt's input files and collects its result
+ * files, for Python tasks, commands and Java handlers alike. It is located inside the {@link
+ * FileFolder}, and thus on the disk that the worker monitors. Thread-safe.
  *
- * <p>A handler may do anything to its inputs, so they are copies, and never links into the cache or
- * the store. But most handlers only read them. So a large copy that a successful attempt has left
- * unchanged becomes a <em>spare copy</em>, and is renamed into the workspace of the next attempt of
- * that requester which needs it. For example, forty jobs that share a model on two slots cost two
- * copies. An attempt that has failed or was stopped leaves no spare copy, since its processes may
+ * <p>A handler may modify its inputs, so they are copies rather than links into the cache or the
+ * store. Most handlers only read them, however. A large input that a successful attempt has left
+ * unchanged therefore becomes a <em>spare copy</em>, which is moved into the workspace of the same
+ * requester's next attempt that needs it. For example, forty jobs that share a model on two slots
+ * need only two copies. A failed or stopped attempt leaves no spare copy, because its processes may
  * still be writing.
  *
- * <p>Results are collected in two steps, because a value may name one file several times, also
- * through a symlink. {@link #read} hashes each file where it is. Only when the handler has
- * returned, {@link #collect} moves the large files that nothing outside can reach, and copies the
- * others.
+ * <p>Results are collected in two steps, because a result may refer to the same file several times,
+ * possibly through a symlink. First, {@link #read} hashes each file in place. After the handler has
+ * returned, {@link #collect} moves the large files that have no links outside the workspace, and
+ * copies the rest.
  */
 public final class Workspace implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Workspace.class);
 
   private final FileFolder.Scope blobs;
 
-  /**
-   * The large files whose bytes were known when they were laid out or read, by their real paths.
-   */
+  /** The large files whose checksums were recorded when they were staged or read, by real path. */
   private final Map<Path, Known> known = new HashMap<>();
 
   private @Nullable Path folder;
@@ -55,7 +53,7 @@ public final class Workspace implements AutoCloseable {
 
   private record Known(PlainFile file, Map<String, Object> version, boolean isInput) {}
 
-  /** A workspace costs nothing until its folder is needed. */
+  /** Creates a workspace. Its folder is created lazily. */
   public Workspace(FileFolder.Scope blobs) {
     this.blobs = blobs;
   }
@@ -63,7 +61,7 @@ public final class Workspace implements AutoCloseable {
   /** The real path of the folder, which is created at the first call. */
   public synchronized Path folder() throws IOException {
     if (isClosed) {
-      throw new IOException("the attempt has ended, and its folder is deleted");
+      throw new IOException("the attempt has ended, and its folder has been deleted");
     }
     if (folder == null) {
       folder = blobs.newFolder().toRealPath();
@@ -72,10 +70,10 @@ public final class Workspace implements AutoCloseable {
   }
 
   /**
-   * Puts the files of one value into the workspace, as {@link FileLayout} describes.
+   * Copies the given files into the workspace, arranged as described in {@link FileLayout}.
    *
    * @return the absolute paths of the files, in order
-   * @throws DiskFullException if they do not fit
+   * @throws DiskFullException if there is not enough disk space
    */
   public synchronized List<Path> layOut(List<FileEntry> files) throws IOException {
     if (files.isEmpty()) {
@@ -94,7 +92,7 @@ public final class Workspace implements AutoCloseable {
         missing.put(path, file.blob());
       }
     }
-    blobs.allowance().requireRoom(missing.values().stream().mapToLong(Blob::size).sum());
+    blobs.allowance().requireSpace(missing.values().stream().mapToLong(Blob::size).sum());
     for (Map.Entry<Path, Blob> each : missing.entrySet()) {
       remember(PlainFile.copy(each.getValue(), each.getKey()), true);
     }
@@ -108,9 +106,10 @@ public final class Workspace implements AutoCloseable {
   }
 
   /**
-   * Reads a file that the handler sends, from anywhere. An unchanged input is not hashed again.
+   * Hashes a file that the handler returns, which may be outside the workspace. An unchanged input
+   * is not hashed again.
    *
-   * @throws IOException with the file's path, if it is no readable file or is still being written
+   * @throws IOException if the path is not a readable file, or the file is still being written
    */
   public synchronized Blob read(Path path) throws IOException {
     Path real = Files.exists(path) ? path.toRealPath() : path;
@@ -167,7 +166,8 @@ public final class Workspace implements AutoCloseable {
   }
 
   /**
-   * Whether this is a regular file that has no name outside the workspace, and can be taken over.
+   * Whether this is a writable regular file in the workspace with no other hard links, so that it
+   * can safely be moved.
    */
   private boolean isOwn(Path file) throws IOException {
     return folder != null
@@ -179,7 +179,7 @@ public final class Workspace implements AutoCloseable {
         && Files.isWritable(requireNonNull(file.getParent()));
   }
 
-  /** Deletes the folder with all that is left in it. */
+  /** Deletes the folder and its remaining contents. */
   @Override
   public synchronized void close() {
     isClosed = true;

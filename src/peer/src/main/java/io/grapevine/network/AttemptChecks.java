@@ -23,13 +23,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The client and server of the protocol by which a worker asks whether an attempt is still wanted.
- * A cancellation needs the work stream, so it is lost when the worker is out of reach. The worker
- * polls, rather than the requester resending the cancellation, because the answer comes from the
- * store: it holds after any restart, and the requester need not remember workers that may never
- * come back.
+ * Client and server for the protocol that lets a worker ask whether an attempt is still needed.
+ * Cancellations are sent on the work stream, so they are lost while the worker is unreachable. The
+ * worker polls, rather than the requester resending the cancellation, because the response comes
+ * from the store: it stays correct across restarts, and the requester need not track workers that
+ * may never reconnect.
  *
- * <p>Safe for use by many threads. One thread and one stream serve all questions to a requester.
+ * <p>Thread-safe. All queries to one requester share a thread and a stream.
  */
 final class AttemptChecks {
   private static final Logger LOG = LoggerFactory.getLogger(AttemptChecks.class);
@@ -40,14 +40,14 @@ final class AttemptChecks {
 
   private final NetworkContext context;
 
-  /** The attempts that wait for their turn, for each requester that is being asked. */
+  /** The attempts queued for checking, for each requester that is currently being queried. */
   private final Map<PeerId, SequencedSet<Assignment>> waiting = new HashMap<>();
 
   AttemptChecks(NetworkContext context) {
     this.context = context;
   }
 
-  /** Begins to answer workers. */
+  /** Registers the handler for queries from workers. */
   void start() {
     var server =
         new FrameServer(
@@ -75,8 +75,8 @@ final class AttemptChecks {
   }
 
   /**
-   * Asks the requester that holds an attempt if it is connected, and cancels the attempt if it is
-   * over. Never waits.
+   * Queries the attempt's requester, if it is connected, and cancels the attempt if the requester
+   * no longer needs it. Never blocks.
    */
   synchronized void check(Assignment assignment, PeerId requester) {
     if (isSelf(requester) || context.host().isConnected(requester)) {
@@ -110,7 +110,10 @@ final class AttemptChecks {
         }
       }
     } catch (IOException unanswered) {
-      LOG.debug("Peer {} does not say whether it still wants its attempts", requester, unanswered);
+      LOG.debug(
+          "Failed to check with peer {} whether its attempts are still needed",
+          requester,
+          unanswered);
     } finally {
       finished(requester);
     }

@@ -18,7 +18,8 @@ import java.util.Map;
 /** Receives bids and refusals for the offers of this peer. */
 final class BidReceiver {
   /**
-   * Allows a second stream, which a peer opens if it notices a reconnection before this side does.
+   * Stream limit per peer. A peer opens a second stream if it notices a reconnection before this
+   * side does.
    */
   private static final int STREAMS_PER_PEER = 2;
 
@@ -29,7 +30,7 @@ final class BidReceiver {
 
   private final NetworkContext context;
 
-  /** The types of the latest offers, since a bid does not repeat its type. */
+  /** The work types of recent offers, by offer id. A bid carries only the offer id. */
   private final Map<Long, WorkType> offers = Collections.synchronizedMap(new BoundedMap<>(10_000));
 
   BidReceiver(NetworkContext context) {
@@ -69,7 +70,7 @@ final class BidReceiver {
                     offer,
                     worker,
                     RefusalReason.NOT_ALLOWED,
-                    context.config().permissions().objectionTo(worker))));
+                    context.config().permissions().denialReason(worker))));
   }
 
   /** Passes a message from an authenticated sender to the scheduler. */

@@ -19,9 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends bids and refusals to requesters. Each peer has a queue, a thread and a stream, which end
- * when they are idle. Callers never wait: a message that cannot be sent is dropped and counted,
- * since it would soon be out of date.
+ * Sends bids and refusals to requesters. Each peer has its own queue, thread and stream, which are
+ * released when idle. Callers never block: a message that cannot be sent is dropped and counted,
+ * because it would soon be stale.
  */
 final class BidSenders {
   private static final Logger LOG = LoggerFactory.getLogger(BidSenders.class);
@@ -59,7 +59,7 @@ final class BidSenders {
     return sender.queue.offer(message);
   }
 
-  /** Removes an idle sender, unless it has just got a message. */
+  /** Removes an idle sender, unless a message has just been queued for it. */
   private synchronized boolean remove(Sender sender) {
     return sender.queue.isEmpty() && (closed || senders.remove(sender.peer, sender));
   }

@@ -14,11 +14,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Coalesces items under load. A single item is sent at once; items that arrive during a send, or
- * soon after one, go out together.
+ * Batches items under load. A single item is sent immediately; items that arrive during or shortly
+ * after a send are sent together.
  */
 final class Coalescer<T> {
-  /** Most items of a batch. A full batch does not wait for the interval. */
+  /** Maximum number of items per batch. A full batch is sent without waiting for the interval. */
   static final int MAX_BATCH = OutcomeCodec.MAX_OUTCOMES;
 
   static final int MAX_WAITING = 16_384;
@@ -44,7 +44,8 @@ final class Coalescer<T> {
   }
 
   /**
-   * Adds an item; false if it will not be sent, because too many wait or the threads have ended.
+   * Queues an item. Returns false if it is dropped because the queue is full or the executor has
+   * been shut down.
    */
   synchronized boolean add(T item) {
     if (waiting.size() >= MAX_WAITING) {
@@ -67,8 +68,8 @@ final class Coalescer<T> {
     }
   }
 
-  /** Sends what waits, and all later items, without regard to the interval. */
-  synchronized void hurry() {
+  /** Disables the delay between batches, so that queued and later items are sent immediately. */
+  synchronized void disableDelay() {
     isClosing = true;
     notifyAll();
   }
@@ -86,7 +87,10 @@ final class Coalescer<T> {
     }
   }
 
-  /** The next batch; empty if no item waits, which ends the run. */
+  /**
+   * Waits for the next batch to be due. Returns an empty list if no items are queued, which ends
+   * the send loop.
+   */
   private synchronized List<T> next() {
     while (!isClosing
         && dueAt - System.nanoTime() > 0

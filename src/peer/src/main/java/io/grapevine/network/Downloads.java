@@ -19,23 +19,25 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * The blobs that are arriving. Only one {@link Fetch} at a time gets a blob from a peer. What has
- * come outlives a broken stream, so the next fetch continues at that offset. Safe for use by many
- * threads.
+ * Tracks blob downloads in progress. Only one {@link Fetch} at a time downloads a given blob from a
+ * given peer. Partial data is retained when a stream breaks, so that the next fetch resumes at that
+ * offset. Thread-safe.
  */
 final class Downloads {
-  /** The most that are kept without a stream. Each has a buffer. */
+  /** Maximum number of interrupted downloads to retain. Each one holds a buffer. */
   private static final int MAX_BROKEN = 32;
 
   private static final Executor AFTER_MAX_DELAY =
       CompletableFuture.delayedExecutor(10, TimeUnit.MINUTES, Thread::startVirtualThread);
 
-  /** A transfer that takes longer no longer counts, so that gigabytes hold up no small file. */
+  /**
+   * Time after which a transfer gives up its permit, so that huge files do not block small ones.
+   */
   private static final Duration MAX_PERMIT_TIME = Duration.ofSeconds(30);
 
   /**
-   * Limits the transfers from one peer to 16 at once. The semaphores are striped by its id. A
-   * hundred would fill the buffers of the connection, which then resets streams.
+   * Semaphores, striped by peer id, that limit concurrent transfers from one peer to 16. A hundred
+   * transfers would overflow the connection's buffers and cause stream resets.
    */
   private final List<Semaphore> transfers =
       Stream.generate(() -> new Semaphore(16, true)).limit(64).toList();
@@ -43,13 +45,16 @@ final class Downloads {
   // These fields are guarded by this.
   private final Map<Wanted, Thread> claimed = new HashMap<>();
 
-  /** The oldest first. */
+  /** Interrupted downloads, oldest first. */
   private final SequencedMap<Wanted, BlobWriter> broken = new LinkedHashMap<>();
 
-  /** It has the sender, so that no peer can finish or spoil what another has begun. */
+  /**
+   * Identifies a download. The key includes the sender, so that one peer cannot complete or corrupt
+   * a download started from another.
+   */
   record Wanted(PeerId sender, Digest digest, long size) {}
 
-  /** Claims those of the blobs that no other fetch has. It waits until that is at least one. */
+  /** Claims the blobs that no other fetch is downloading, blocking until there is at least one. */
   synchronized List<Wanted> claim(Collection<Wanted> wanted) throws InterruptedException {
     while (claimed.keySet().containsAll(wanted)) {
       wait();
@@ -59,13 +64,13 @@ final class Downloads {
         .toList();
   }
 
-  /** Ends the claims of the calling thread on these blobs. */
+  /** Releases the calling thread's claims on the given blobs. */
   synchronized void release(List<Wanted> keys) {
     keys.forEach(it -> claimed.remove(it, Thread.currentThread()));
     notifyAll();
   }
 
-  /** Waits until a transfer may begin. Completing the future ends it. */
+  /** Acquires a permit for a transfer. Completing the returned future releases the permit. */
   CompletableFuture<Boolean> permit(PeerId sender) throws InterruptedException {
     Semaphore permits = transfers.get(Math.floorMod(sender.hashCode(), transfers.size()));
     permits.acquire();
@@ -76,35 +81,35 @@ final class Downloads {
     return end;
   }
 
-  /** The bytes of a blob that are still to come; 0 while another fetch sees to them. */
+  /** Returns the number of bytes left to download, or 0 if another fetch has claimed the blob. */
   synchronized long remaining(Wanted key) {
-    BlobWriter begun = broken.get(key);
-    return claimed.containsKey(key) ? 0 : key.size() - (begun == null ? 0 : begun.size());
+    BlobWriter partial = broken.get(key);
+    return claimed.containsKey(key) ? 0 : key.size() - (partial == null ? 0 : partial.size());
   }
 
-  /** Takes over what has come of a claimed blob, or begins it in this scope. */
+  /** Returns the writer of a claimed blob's interrupted download, or a new writer in the scope. */
   synchronized BlobWriter resume(Wanted key, FileFolder.Scope scope) {
     return Objects.requireNonNullElseGet(broken.remove(key), scope::writer);
   }
 
-  /** Keeps what has come of a claimed blob for some minutes. */
-  synchronized void keep(Wanted key, BlobWriter begun) {
-    long size = begun.size();
+  /** Retains a partially downloaded blob for up to ten minutes, so that it can be resumed. */
+  synchronized void keep(Wanted key, BlobWriter partial) {
+    long size = partial.size();
     if (size == 0) {
       return;
     }
-    broken.put(key, begun);
+    broken.put(key, partial);
     if (broken.size() > MAX_BROKEN) {
       broken.pollFirstEntry().getValue().discard();
     }
-    AFTER_MAX_DELAY.execute(() -> discardIfStill(key, size));
+    AFTER_MAX_DELAY.execute(() -> discardIfUnchanged(key, size));
   }
 
-  private synchronized void discardIfStill(Wanted key, long size) {
-    BlobWriter begun = broken.get(key);
-    if (begun != null && begun.size() == size) {
+  private synchronized void discardIfUnchanged(Wanted key, long size) {
+    BlobWriter partial = broken.get(key);
+    if (partial != null && partial.size() == size) {
       broken.remove(key);
-      begun.discard();
+      partial.discard();
     }
   }
 }

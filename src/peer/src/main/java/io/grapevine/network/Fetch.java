@@ -31,14 +31,14 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gets the blobs that this peer lacks of one payload or result, from the {@link FileServer} of its
- * sender. The list and the body come first, and then the files, thousands in each request.
+ * Downloads the missing blobs of one payload or result from the sender's {@link FileServer}. The
+ * file list and the body are fetched first, followed by the files in batches of up to 2,048.
  *
- * <p>The sender is not trusted. Each blob is hashed while it arrives, and the list has to agree
- * with the manifest. Which blobs need not come is up to the {@link Receiver}.
+ * <p>The sender is not trusted. Each blob is hashed as it arrives, and the file list must match the
+ * manifest. The {@link Receiver} decides which blobs are already available locally.
  */
 final class Fetch {
-  /** So many fit into one request. */
+  /** Maximum number of blobs per request, chosen so that a request fits in one frame. */
   private static final int BLOBS_PER_REQUEST = 2_048;
 
   private static final int LEASE_PARTS = 8;
@@ -56,26 +56,28 @@ final class Fetch {
   private volatile boolean isAbandoned;
 
   /**
-   * The attempt that wants the content. It is called on the threads of the fetch, and may block.
+   * Callbacks for the attempt that needs the content. They run on the fetch's threads and may
+   * block.
    */
   interface Receiver extends Blob.Source {
-    /** Whether {@link #open} has this blob already, and the sender is entitled to name it. */
+    /**
+     * Whether the blob is already available from {@link #open} and the sender is allowed to
+     * reference it without sending it.
+     */
     boolean has(Digest digest, long size) throws IOException;
 
     /**
-     * The missing blobs, which have this size in bytes, fit the disk. Their transfer begins unless
-     * this throws.
+     * Called with the total size of the missing blobs, once the disk space check has passed.
+     * Throwing prevents the transfer.
      */
-    default void begins(long bytes) throws DiskFullException {}
+    default void beforeTransfer(long bytes) throws DiskFullException {}
 
-    /**
-     * Bytes have come, or this peer is itself the cause of a delay. So the lease must not expire.
-     */
-    void alive();
+    /** Called to renew the lease when data arrives, or while the delay is on this peer's side. */
+    void renewLease();
 
     void fetched(Content content) throws IOException;
 
-    /** Also gets what {@link #fetched} has thrown. */
+    /** Called if the fetch fails, or if {@link #fetched} throws. */
     void failed(IOException failure);
   }
 
@@ -98,9 +100,9 @@ final class Fetch {
   }
 
   /**
-   * Begins on a thread of its own.
+   * Starts the fetch on a new thread.
    *
-   * @param size the size of the whole content, as its award or receipt says
+   * @param size the total size of the content, as stated in the award or receipt
    */
   void start(String mediaType, Bytes manifest, long size, Duration lease) {
     Thread fetching =
@@ -109,12 +111,15 @@ final class Fetch {
     Thread.ofVirtual().name("grapevine-fetch-lease").start(() -> renewLease(fetching, lease));
   }
 
-  /** A wait for another job's transfer, a check of the cache or an fsync may outlast the lease. */
+  /**
+   * Renews the lease during local delays that may outlast it, such as waiting for another job's
+   * transfer, verifying the cache, or an fsync.
+   */
   private void renewLease(Thread fetching, Duration lease) {
     try {
       while (!fetching.join(Duration.ofMillis(Math.max(10, lease.toMillis() / LEASE_PARTS)))) {
         if (!awaitsSender) {
-          receiver.alive();
+          receiver.renewLease();
         }
       }
     } catch (InterruptedException stopping) {
@@ -122,13 +127,13 @@ final class Fetch {
     }
   }
 
-  /** Ends the fetch, and keeps what has come for the next one. Never blocks. */
+  /** Stops the fetch, retaining partial data so that a later fetch can resume. Never blocks. */
   void stop() {
     Optional.ofNullable(thread).ifPresent(Thread::interrupt);
     Optional.ofNullable(stream).ifPresent(Stream::reset);
   }
 
-  /** Like {@link #stop}, but deletes an unfinished blob, because its rest will never come. */
+  /** Like {@link #stop}, but discards partial data because the download will not be resumed. */
   void abandon() {
     isAbandoned = true;
     stop();
@@ -137,11 +142,11 @@ final class Fetch {
   private void run(String mediaType, Bytes manifest, long size) {
     try {
       PackedContent packed = new PackedContent(manifest.array());
-      require(packed.size() == size, "the content has another size than was announced");
+      require(packed.size() == size, "the content size differs from the announced size");
       fetchMissing(packed, packed.parts().toList());
       Content content = packed.unpack(mediaType, receiver);
       content.files().verify();
-      require(content.size() == size, "a lone file has a body");
+      require(content.size() == size, "a single-file content must not have a body");
       fetchMissing(packed, () -> content.files().stream().map(FileEntry::blob).iterator());
       receiver.fetched(content);
     } catch (IllegalArgumentException malformed) {
@@ -168,11 +173,11 @@ final class Fetch {
     if (!missing.isEmpty()) {
       long bytes = missing.stream().mapToLong(downloads::remaining).sum();
       scope.allowance().expect(bytes);
-      receiver.begins(bytes);
+      receiver.beforeTransfer(bytes);
     }
-    // A fetch has no claim while it waits for another, so two cannot wait for each other.
+    // A fetch holds no claims while it waits for another fetch, which prevents deadlock.
     while (!missing.isEmpty()) {
-      // The small ones come first, since another job may need only those.
+      // Download small blobs first, because another job may be waiting for only those.
       List<Wanted> claimed =
           downloads.claim(
               missing.stream()
@@ -192,7 +197,7 @@ final class Fetch {
     SequencedMap<Wanted, BlobWriter> unfinished = new LinkedHashMap<>();
     try {
       for (Wanted key : claimed) {
-        // The fetch that had the claim before may have brought it.
+        // The fetch that previously held the claim may have downloaded the blob already.
         if (!receiver.has(key.digest(), key.size())) {
           unfinished.put(key, downloads.resume(key, scope));
         }
@@ -200,24 +205,26 @@ final class Fetch {
       if (!unfinished.isEmpty()) {
         transfer(unfinished);
       }
-    } catch (DiskFullException | MalformedException hopeless) {
+    } catch (DiskFullException | MalformedException fatal) {
       isAbandoned = true;
-      throw hopeless;
+      throw fatal;
     } finally {
-      unfinished.forEach(isAbandoned ? (_, begun) -> begun.discard() : downloads::keep);
+      unfinished.forEach(isAbandoned ? (_, partial) -> partial.discard() : downloads::keep);
     }
   }
 
-  /** Fills and finishes these writers, and removes each from the map. */
+  /**
+   * Downloads each blob into its writer, and removes the writer from the map when it is complete.
+   */
   private void transfer(SequencedMap<Wanted, BlobWriter> unfinished)
       throws IOException, InterruptedException {
     FileRequest.Builder request = FileRequest.newBuilder().setTicket(ticket);
     unfinished.forEach(
-        (key, begun) ->
+        (key, partial) ->
             request
                 .addBlobsBuilder()
                 .setDigest(WireFields.digest(key.digest()))
-                .setOffset(begun.size()));
+                .setOffset(partial.size()));
     CompletableFuture<Boolean> permit = downloads.permit(sender);
     try {
       awaitsSender = true;
@@ -231,7 +238,7 @@ final class Fetch {
         Wanted key = unfinished.firstEntry().getKey();
         receive(open.input(), buffer, unfinished.firstEntry().getValue(), key.size());
         Blob blob = unfinished.pollFirstEntry().getValue().finishIn(scope);
-        require(blob.digest().equals(key.digest()), "a file is not the one that was announced");
+        require(blob.digest().equals(key.digest()), "a file does not match its announced digest");
         downloads.release(List.of(key));
       }
       stream = null;
@@ -249,8 +256,8 @@ final class Fetch {
       awaitsSender = true;
       int count = in.read(buffer, 0, (int) Math.min(buffer.length, size - writer.size()));
       awaitsSender = false;
-      require(count >= 0, "the stream ends within a file");
-      receiver.alive();
+      require(count >= 0, "the stream ended in the middle of a file");
+      receiver.renewLease();
       writer.write(buffer, 0, count);
       context.observer().fileBytesMoved(count, false);
     }

@@ -37,17 +37,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves the blobs of the payloads and results that this peer sends. The receiver of such a content
- * gets a {@link Ticket} for it, and can fetch nothing else. {@link Fetch} is the other end, and
- * {@code files.proto} has the protocol. Safe for use by many threads.
+ * Serves the blobs of the payloads and results that this peer sends. The receiver gets a {@link
+ * Ticket} for one payload or result, and cannot fetch anything else. {@link Fetch} is the client,
+ * and {@code files.proto} defines the protocol. Thread-safe.
  */
 final class FileServer {
   private static final Logger LOG = LoggerFactory.getLogger(FileServer.class);
 
-  /** How long either end of a transfer waits for the other. */
+  /** The read and write timeout for both ends of a transfer. */
   static final Duration MAX_STALL = Duration.ofMinutes(1);
 
-  /** A payload waits no longer for the transfer ahead of it, which may take an hour. */
+  /** Maximum time that a payload waits for the preceding transfer, which could take an hour. */
   private static final Duration MAX_WAIT = Duration.ofSeconds(10);
 
   private static final Duration HEARTBEAT_INTERVAL = Duration.ofMillis(50);
@@ -57,7 +57,7 @@ final class FileServer {
   private final NetworkContext context;
   private final Map<Long, Ticket> tickets = new ConcurrentHashMap<>();
 
-  /** The end of the latest transfer to each peer. */
+  /** For each peer, a latch that is released when the most recent transfer to it finishes. */
   private final Map<PeerId, CountDownLatch> latestTransfers = new ConcurrentHashMap<>();
 
   private final ScheduledThreadPoolExecutor timer =
@@ -73,7 +73,7 @@ final class FileServer {
 
   FileServer(NetworkContext context) {
     this.context = context;
-    // An idle timer has no thread, and so needs no closing.
+    // The timer's thread exits when idle, so the executor needs no shutdown.
     timer.setKeepAliveTime(1, TimeUnit.SECONDS);
     timer.allowCoreThreadTimeOut(true);
   }
@@ -84,19 +84,22 @@ final class FileServer {
         .register(new ProtocolBinding(Topics.FILES_PROTOCOL, STREAMS_PER_PEER, this::serve));
   }
 
-  /** Whether a content is more than a work stream carries. */
+  /**
+   * Whether the content must be fetched separately, because it has files or is too large for a work
+   * stream.
+   */
   static boolean needsTicket(Content content) {
     return !content.files().isEmpty() || content.size() > WorkStream.MAX_CONTENT;
   }
 
   /**
-   * Lets a peer fetch the blobs of a content, until the ticket is closed.
+   * Allows a peer to fetch the content's blobs until the returned ticket is closed.
    *
-   * @param mayWait whether this is the payload of a held job. That waits for the transfer ahead of
-   *     it, which is needed sooner
-   * @param heartbeat a callback that runs periodically while a transfer waits for the one ahead of
-   *     it, or for this peer's store
-   * @param unreadable a callback that is told if this peer cannot read a blob during a transfer
+   * @param mayWait whether this is the payload of a held job, in which case it waits for the
+   *     preceding transfer, whose data is needed sooner
+   * @param heartbeat a callback that runs periodically while a transfer waits for the preceding
+   *     transfer or for this peer's store
+   * @param unreadable a callback that is invoked if this peer cannot read a blob during a transfer
    */
   Ticket share(
       PeerId peer,
@@ -109,7 +112,7 @@ final class FileServer {
     return ticket;
   }
 
-  /** The content that this peer has sent to itself, which needs no copy. */
+  /** Returns content that this peer has sent to itself, without copying it. */
   Content redeemOwn(long number) throws IOException {
     return find(number, context.host().peerId()).content;
   }
@@ -117,7 +120,7 @@ final class FileServer {
   private Ticket find(long number, PeerId peer) throws IOException {
     Ticket ticket = tickets.get(number);
     if (ticket == null || !ticket.peer.equals(peer)) {
-      throw new IOException("the attempt of this ticket has ended");
+      throw new IOException("the ticket is unknown or its attempt has ended");
     }
     return ticket;
   }
@@ -132,7 +135,7 @@ final class FileServer {
       sendInTurn(ticket, ticket.select(request), stream.output());
       stream.close();
     } catch (IOException | UncheckedIOException | InterruptedException failure) {
-      LOG.debug("A transfer to {} has ended early: {}", stream.remotePeer(), failure.toString());
+      LOG.debug("A transfer to {} was aborted: {}", stream.remotePeer(), failure.toString());
       if (failure instanceof MalformedException) {
         context.observer().streamMalformed(Topics.FILES_PROTOCOL);
       }
@@ -146,7 +149,7 @@ final class FileServer {
     CountDownLatch ahead = latestTransfers.put(ticket.peer, own);
     try {
       if (ahead != null && ticket.mayWait) {
-        try (var _ = ticket.beating()) {
+        try (var _ = ticket.startHeartbeats()) {
           var _ = ahead.await(MAX_WAIT.toMillis(), TimeUnit.MILLISECONDS);
         }
       }
@@ -166,9 +169,9 @@ final class FileServer {
     }
   }
 
-  /** The right of one peer to the blobs of one content. */
+  /** Authorizes one peer to fetch the blobs of one payload or result. */
   final class Ticket implements AutoCloseable {
-    /** It is never 0, which a message has for no ticket. */
+    /** The random ticket number. Never 0, which means "no ticket" on the wire. */
     final long number = RANDOM.nextLong() | 1;
 
     private final PeerId peer;
@@ -191,15 +194,15 @@ final class FileServer {
     }
 
     /**
-     * Makes the manifest for the work stream. Small files are read for it, so that happens on
-     * another thread.
+     * Builds the manifest for the work stream. This runs on a separate thread, because it reads
+     * small files in order to inline them.
      */
     void pack(Consumer<Bytes> send, Consumer<IOException> fail) {
       Thread.ofVirtual()
           .name("grapevine-manifest")
           .start(
               () -> {
-                try (var _ = beating()) {
+                try (var _ = startHeartbeats()) {
                   send.accept(manifest());
                 } catch (UncheckedIOException failed) {
                   fail.accept(requireNonNull(failed.getCause()));
@@ -208,11 +211,13 @@ final class FileServer {
     }
 
     /**
-     * The own worker reads from the store, so a read is tried before that could cost an attempt.
+     * Returns the manifest. The local worker reads directly from the store and needs no manifest.
+     * In that case this only checks that the store is readable, so that a read error does not use
+     * up an attempt later.
      */
     private Bytes manifest() {
       if (peer.equals(context.host().peerId())) {
-        // Small blobs are not in the bucket, so the largest one is tried.
+        // Probe the largest blob, because small blobs are not stored in the bucket.
         content
             .blobs()
             .max(Comparator.comparingLong(Blob::size))
@@ -223,16 +228,17 @@ final class FileServer {
     }
 
     /**
-     * Sends heartbeats until the result is closed, so that a slow store is not taken for silence.
+     * Sends heartbeats until the returned handle is closed, so that a slow store does not cause the
+     * lease to expire.
      */
-    private Heartbeats beating() {
+    private Heartbeats startHeartbeats() {
       long interval = HEARTBEAT_INTERVAL.toMillis();
       return new Heartbeats(
           timer.scheduleWithFixedDelay(heartbeat, interval, interval, TimeUnit.MILLISECONDS));
     }
 
     private byte[] read(Bytes blob, long position) throws IOException {
-      try (var _ = beating()) {
+      try (var _ = startHeartbeats()) {
         return blob.pieceAt(position);
       } catch (IOException failed) {
         unreadable.accept(failed);
@@ -240,7 +246,7 @@ final class FileServer {
       }
     }
 
-    /** The bytes that a request asks for, in its order. */
+    /** Returns the requested byte ranges, in request order. */
     private List<Bytes> select(FileRequest request) throws MalformedException {
       SequencedMap<Digest, Long> offsets = new LinkedHashMap<>();
       for (WantedBlob wanted : request.getBlobsList()) {
@@ -251,16 +257,17 @@ final class FileServer {
           .takeWhile(_ -> found.size() < offsets.size())
           .filter(blob -> offsets.containsKey(blob.digest()))
           .forEach(blob -> found.put(blob.digest(), blob.bytes()));
-      WireFields.require(found.size() == request.getBlobsCount(), "a blob is not of this content");
-      List<Bytes> rests = new ArrayList<>();
+      WireFields.require(
+          found.size() == request.getBlobsCount(), "a requested blob is not part of this content");
+      List<Bytes> remainders = new ArrayList<>();
       for (Map.Entry<Digest, Long> wanted : offsets.entrySet()) {
         Bytes blob = requireNonNull(found.get(wanted.getKey()));
         WireFields.require(
             wanted.getValue() >= 0 && wanted.getValue() <= blob.size(),
-            "a blob has no such offset");
-        rests.add(blob.slice(wanted.getValue(), blob.size()));
+            "a requested offset is out of range");
+        remainders.add(blob.slice(wanted.getValue(), blob.size()));
       }
-      return rests;
+      return remainders;
     }
 
     @Override

@@ -26,19 +26,19 @@ public final class FrameServer implements StreamHandler {
   private final NetworkObserver observer;
   private final FrameHandler handler;
 
-  /** Handles a frame. */
+  /** Processes the frames received on a stream. */
   @FunctionalInterface
   public interface FrameHandler {
-    /** Returns the answer, if the protocol has one. Throws to end the stream. */
+    /** Returns the response, or null if the protocol has none. Throwing terminates the stream. */
     @Nullable MessageLite handle(byte[] frame, PeerId sender) throws IOException;
   }
 
   /**
    * Creates a server that passes each frame to the handler.
    *
-   * @param maxFrame the longest frame, in bytes
-   * @param framesPerSecond the average rate of one stream
-   * @param maxSilence the longest wait for a frame
+   * @param maxFrame the maximum frame size, in bytes
+   * @param framesPerSecond the sustained rate limit per stream
+   * @param maxSilence the read timeout
    */
   public FrameServer(
       int maxFrame,

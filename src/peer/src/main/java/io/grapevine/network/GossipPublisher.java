@@ -20,8 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Publishes offers, outcomes and announcements. Signatures are the main cost of gossip, here and at
- * every peer that checks them. So they are made on virtual threads, and outcomes share a message.
+ * Publishes offers, outcomes and announcements. Signatures dominate the cost of gossip, both here
+ * and at every peer that verifies them. Signing therefore runs on virtual threads, and outcomes are
+ * batched into one message.
  */
 final class GossipPublisher {
   private static final Logger LOG = LoggerFactory.getLogger(GossipPublisher.class);
@@ -47,29 +48,32 @@ final class GossipPublisher {
   }
 
   /**
-   * Returns how long to collect outcomes after publishing an envelope of this size. An envelope
-   * costs each peer as much as a hundred of the outcomes in it, and no client waits for it, so the
-   * interval grows once more than 20 jobs end per second. After a quiet interval, an outcome is
-   * published at once.
+   * Returns how long to collect outcomes after publishing a batch of the given size. For each
+   * receiving peer, the overhead of an envelope is about that of a hundred outcomes, and no client
+   * waits for outcomes to be published. The interval therefore grows once more than 20 jobs finish
+   * per second. After an idle interval, an outcome is published immediately.
    */
   static Duration intervalAfter(int outcomes) {
     return Duration.ofMillis(
         Math.clamp(outcomes * MILLIS_PER_OUTCOME, MIN_OUTCOME_MILLIS, MAX_OUTCOME_MILLIS));
   }
 
-  /** Publishes an offer, to the worker of this peer too, and reports the number of recipients. */
+  /**
+   * Publishes an offer, also to the local worker, and reports the number of recipients to the
+   * scheduler.
+   */
   void publish(Offer offer) {
     try {
       threads.execute(() -> publishNow(offer));
     } catch (RejectedExecutionException closed) {
-      LOG.debug("Offer {} is not published, because this peer stops", offer.id());
+      LOG.debug("Offer {} was not published, because this peer is shutting down", offer.id());
     }
   }
 
-  /** Signs an outcome, passes it to this peer and publishes it. */
+  /** Queues an outcome to be signed, delivered locally and published. */
   void publish(Outcome outcome) {
     if (!outcomes.add(outcome)) {
-      LOG.warn("The outcome of job {} is not published: too many outcomes wait", outcome.job());
+      LOG.warn("The outcome of job {} was not published: the outcome queue is full", outcome.job());
     }
   }
 
@@ -82,7 +86,7 @@ final class GossipPublisher {
 
   /** Flushes the pending messages, waiting at most {@link #CLOSE_LIMIT}. */
   void close() {
-    outcomes.hurry();
+    outcomes.disableDelay();
     threads.shutdown();
     try {
       if (!threads.awaitTermination(CLOSE_LIMIT.toMillis(), TimeUnit.MILLISECONDS)) {

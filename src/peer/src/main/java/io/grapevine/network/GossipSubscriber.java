@@ -18,7 +18,7 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Receives offers, outcomes and announcements, and rejects those that break a rule. */
+/** Receives offers, outcomes and announcements, and rejects invalid ones. */
 final class GossipSubscriber {
   /** How long a requester's addresses are remembered, so that a bid can be sent to it. */
   private static final Duration ADDRESS_LIFE = Duration.ofMinutes(10);
@@ -30,8 +30,8 @@ final class GossipSubscriber {
   }
 
   /**
-   * Joins the topics of these work types and of announcements, and that of outcomes if this peer
-   * keeps them.
+   * Subscribes to offers of the given work types and to announcements, and also to outcomes if this
+   * peer keeps a ledger.
    */
   void start(Set<WorkType> workTypes) {
     GossipService gossip = context.network().gossip();
@@ -54,8 +54,7 @@ final class GossipSubscriber {
                 ? () -> {}
                 : () -> context.events().outcomesHeard(outcomes);
           });
-      // Mere workers do not pass outcomes on, so the peers with a ledger need connections to each
-      // other.
+      // Worker-only peers do not relay outcomes, so peers with a ledger must connect to each other.
       context.network().discovery().ifPresent(discovery -> discovery.want(Topics.OUTCOMES));
     }
     gossip.subscribe(
@@ -89,11 +88,12 @@ final class GossipSubscriber {
   private Offer offer(WorkType type, PeerId author, byte[] message) throws MalformedException {
     OfferCodec.Decoded decoded = OfferCodec.decode(message);
     Offer offer = decoded.offer();
-    require(offer.requester().equals(author), "the offer is not its author's own");
+    require(offer.requester().equals(author), "the offer's requester is not the message author");
     require(offer.type().equals(type), "the offer is on the topic of another type");
     if (decoded.requesterRecord().size() > 0 && !context.host().isConnected(author)) {
       PeerRecord peerRecord = PeerRecord.open(decoded.requesterRecord().array());
-      require(peerRecord.peerId().equals(author), "the peer record is not its requester's own");
+      require(
+          peerRecord.peerId().equals(author), "the peer record does not belong to the requester");
       context.host().remember(peerRecord, ADDRESS_LIFE);
     }
     return offer;

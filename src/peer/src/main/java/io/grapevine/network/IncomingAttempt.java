@@ -27,26 +27,25 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The worker's end of one attempt on one channel: it turns the requester's messages into events for
- * the worker core, and sends the core's answers back. {@link OutgoingAttempt} is the other end, and
- * shows the order of the messages.
+ * the worker core, and sends the core's replies back. {@link OutgoingAttempt} is the other end, and
+ * documents the message sequence.
  *
  * <p>An attempt can outlive its channel, because the handler keeps running when a connection
  * breaks. Suppose that the requester restarts while a job runs here. The channel breaks, and this
- * object reports that the requester is lost. The restarted requester presents the same award on a
- * new channel, for which there is a new {@code IncomingAttempt}. The core recognises the attempt,
- * confirms it, and sends the result that it has kept, so the job does not run twice. The same holds
- * for another requester that has taken the job over, which then gets the receipt in its own name.
- * Until that confirmation, heartbeats and results from the core were meant for the old channel, and
- * are dropped; the core repeats the result afterwards.
+ * object reports that the requester is lost. The restarted requester resends the same award on a
+ * new channel, which gets a new {@code IncomingAttempt}. The core recognizes the attempt, confirms
+ * it, and sends the retained result, so the job does not run twice. The same applies if another
+ * requester has taken over the job, except that the receipt is then issued to the new requester.
+ * Heartbeats and results that the core sends before the confirmation were meant for the old
+ * channel, so they are dropped. The core resends the result afterwards.
  *
- * <p>{@link #receive} runs on the thread that reads the channel, and may block. The core's answers
- * come from the event loop and never block, so signing results and moving files happen on other
- * threads.
+ * <p>{@link #receive} runs on the thread that reads the channel, and may block. The core's replies
+ * run on the event loop and must not block, so signing and file transfers happen on other threads.
  */
 final class IncomingAttempt implements WorkStream.Receiver {
   private static final Logger LOG = LoggerFactory.getLogger(IncomingAttempt.class);
 
-  /** While a large payload moves, the lease is renewed this many times per lease period. */
+  /** Number of lease renewals per lease period while a large payload is being transferred. */
   private static final int LEASE_PARTS = 6;
 
   private final NetworkContext context;
@@ -62,26 +61,30 @@ final class IncomingAttempt implements WorkStream.Receiver {
   private FileServer.@Nullable Ticket ticket;
 
   /**
-   * How much of the log this channel has carried; the maximum once no more may follow. Guarded by
-   * {@link #logLock}.
+   * The log offset sent so far on this channel, or {@code Long.MAX_VALUE} after the final flush.
+   * Guarded by {@link #logLock}.
    */
   private long logSent;
 
   private final Object logLock = new Object();
 
-  /** Whether the requester holds the attempt. If not, it only gets an answer to its award. */
+  /**
+   * Whether this requester currently owns the attempt. If not, it only gets a reply to its award,
+   * and its other messages are ignored.
+   */
   private final boolean isEntitled;
 
   /**
-   * Whether the attempt was declined, acknowledged or cancelled, so that no requester will ask
-   * again.
+   * Whether the attempt was declined, acknowledged or cancelled, so that no requester will resend
+   * the award.
    */
   private volatile boolean isSettled;
 
   private volatile boolean confirmed;
 
-  // When a cut link returns, several presentations of the award may arrive at once. The core
-  // answers each, and all answers come to the latest channel, which must send only the first.
+  // After a network partition heals, several copies of the award may arrive together. The core
+  // confirms each copy, and all confirmations are routed to the latest channel, which must send
+  // only the first one.
   private boolean hasSentConfirmation;
   private boolean hasSentResult;
 
@@ -90,10 +93,10 @@ final class IncomingAttempt implements WorkStream.Receiver {
 
   private boolean payloadReceived;
 
-  /** Whether the handler has not got the payload yet. */
+  /** Whether the payload has yet to be received in full. */
   private volatile boolean awaitsPayload = true;
 
-  /** When the arriving payload has last renewed the lease. */
+  /** The {@code nanoTime} at which the payload transfer last renewed the lease. */
   private volatile long renewedAt = System.nanoTime();
 
   IncomingAttempt(
@@ -136,7 +139,7 @@ final class IncomingAttempt implements WorkStream.Receiver {
   @Override
   public void receive(WorkStream.Channel same, WorkMessage message) throws IOException {
     switch (message) {
-      case WorkMessage.Payload payload when mayCome() -> {
+      case WorkMessage.Payload payload when acceptsPayload() -> {
         payloadReceived = true;
         receivePayload(payload, channel.readContent());
       }
@@ -181,12 +184,14 @@ final class IncomingAttempt implements WorkStream.Receiver {
     PeerId self = context.host().peerId();
     if (payload.ticket() == 0) {
       WireFields.require(
-          bytes.size() == award.payloadSize(), "the payload has another size than in the award");
+          bytes.size() == award.payloadSize(),
+          "the payload size differs from the size in the award");
       received(payload, Content.of(payload.mediaType(), bytes.array()));
     } else if (requester.equals(self)) {
       received(payload, owner.files.redeemOwn(payload.ticket()));
     } else if (isEntitled && !isOver) {
-      // The scope is that of the sender, since a requester that takes a job over has its own cache.
+      // Each requester has its own cache. Use the current requester's, which differs from the
+      // original one's after a takeover.
       FileFolder.Scope cache =
           context
               .config()
@@ -213,9 +218,9 @@ final class IncomingAttempt implements WorkStream.Receiver {
     report(new WorkerEvent.PayloadReceived(assignment, content));
   }
 
-  /** Renews the leases on both sides while the payload comes, or waits behind others. */
+  /** Renews the lease on both sides while the payload is in transit or queued behind others. */
   @Override
-  public void heard() {
+  public void onActivity() {
     if (isEntitled
         && awaitsPayload
         && System.nanoTime() - renewedAt >= award.lease().toNanos() / LEASE_PARTS) {
@@ -228,7 +233,7 @@ final class IncomingAttempt implements WorkStream.Receiver {
    * Whether the protocol allows a payload now. Only a small one may precede the award's
    * confirmation.
    */
-  private boolean mayCome() {
+  private boolean acceptsPayload() {
     return !payloadReceived
         && (confirmed || award.payloadSize() <= SchedulerEffect.SendPayload.MAX_EARLY_SIZE);
   }
@@ -246,11 +251,11 @@ final class IncomingAttempt implements WorkStream.Receiver {
   }
 
   /**
-   * Tells the core that the channel broke, unless another one has replaced it. The requester may
-   * present the award again.
+   * Notifies the worker core that the channel broke, unless another channel has replaced it. The
+   * requester may resend the award.
    */
   @Override
-  public void broke(IOException failure) {
+  public void onBroken(IOException failure) {
     reportRequesterLost();
     end();
   }
@@ -285,7 +290,10 @@ final class IncomingAttempt implements WorkStream.Receiver {
     }
   }
 
-  /** Sends the new lines of the log. On a slow link they wait, and the oldest may be dropped. */
+  /**
+   * Sends new log lines. If the channel is backed up, the send is deferred and the oldest lines may
+   * be dropped.
+   */
   void sendLog() {
     LogTail tail = owner.logOf(assignment);
     if (tail != null && channel.isBusy()) {
@@ -298,10 +306,10 @@ final class IncomingAttempt implements WorkStream.Receiver {
   private void flushLog(boolean isLast) {
     LogTail tail = owner.logOf(assignment);
     synchronized (logLock) {
-      LogPiece news = tail == null || !confirmed ? null : tail.after(logSent);
-      if (news != null && news.text().size() > 0) {
-        channel.send(new WorkMessage.Log(news));
-        logSent = news.end();
+      LogPiece newLines = tail == null || !confirmed ? null : tail.after(logSent);
+      if (newLines != null && newLines.text().size() > 0) {
+        channel.send(new WorkMessage.Log(newLines));
+        logSent = newLines.end();
       }
       if (isLast) {
         logSent = Long.MAX_VALUE;
@@ -326,7 +334,10 @@ final class IncomingAttempt implements WorkStream.Receiver {
     finish(new WorkMessage.Decline(reason, detail));
   }
 
-  /** One heartbeat serves all attempts on the stream, and any other message is one too. */
+  /**
+   * Sends progress or a heartbeat. A heartbeat covers all attempts on the stream, and is skipped if
+   * any other message was sent recently.
+   */
   void sendHeartbeat(@Nullable Progress progress) {
     if (confirmed && progress != null) {
       channel.send(new WorkMessage.Progressed(progress));
@@ -378,7 +389,8 @@ final class IncomingAttempt implements WorkStream.Receiver {
   private void sendUnreadable(WorkerEffect.SendResult done, @Nullable String reason) {
     String detail = "the worker cannot read the result: " + reason;
     sendFailure(Failure.transientFailure(FailureCode.WORK_FAILED, detail), true, done.slotFor());
-    // No acknowledgement follows a failure, so the result would pin its files for days.
+    // The requester never acknowledges a failure, so cancel the attempt locally. Otherwise the
+    // worker would retain the result and its files for days.
     context.events().workerEvent(new WorkerEvent.CancelReceived(assignment));
   }
 
@@ -401,7 +413,7 @@ final class IncomingAttempt implements WorkStream.Receiver {
     return requester;
   }
 
-  /** Takes the files of the payload from the cache as far as it has them. */
+  /** Receives the payload's files, reusing cached copies where possible. */
   private final class PayloadFiles implements Fetch.Receiver {
     private final WorkMessage.Payload payload;
     private final FileFolder.Scope cache;
@@ -411,7 +423,10 @@ final class IncomingAttempt implements WorkStream.Receiver {
       this.cache = cache;
     }
 
-    /** A cached blob is checked now, while it can still be fetched at no cost to the job. */
+    /**
+     * Verifies a cached blob now, while a corrupt one can still be refetched without failing the
+     * job.
+     */
     @Override
     public boolean has(Digest digest, long size) throws IOException {
       return cache.pinIfIntact(digest, size);
@@ -423,8 +438,8 @@ final class IncomingAttempt implements WorkStream.Receiver {
     }
 
     @Override
-    public void alive() {
-      heard();
+    public void renewLease() {
+      onActivity();
     }
 
     @Override
@@ -439,8 +454,10 @@ final class IncomingAttempt implements WorkStream.Receiver {
     @Override
     public void failed(IOException failure) {
       if (failure instanceof DiskFullException && channel.isOpen()) {
-        // The requester presents the award again, and so learns that the attempt will never begin.
-        LOG.warn("Attempt {} goes back to its requester. {}", assignment, failure.getMessage());
+        // Cancel the attempt locally. The requester will resend the award, and learn from the reply
+        // that the attempt will never start.
+        LOG.warn(
+            "Attempt {} is handed back to its requester. {}", assignment, failure.getMessage());
         context.events().workerEvent(new WorkerEvent.CancelReceived(assignment));
       }
       channel.fail(failure);

@@ -18,14 +18,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The worker's ends of all attempts. */
+/** Manages the worker side of all attempts. */
 final class IncomingAttempts {
   private static final int STREAMS_PER_PEER = 256;
   private static final int MAX_ATTEMPTS = 4_096;
   private static final int ATTEMPTS_PER_PEER = 1_024;
   private static final int MAX_LOGS = 1_024;
 
-  /** A requester closes an idle stream before this. */
+  /** The idle timeout of a stream. Requesters normally close an idle stream sooner. */
   private static final Duration MAX_IDLE = Duration.ofMinutes(1);
 
   final Downloads payloads = new Downloads();
@@ -34,14 +34,14 @@ final class IncomingAttempts {
   private final Set<WorkStream> streams = ConcurrentHashMap.newKeySet();
   private final Map<Assignment, IncomingAttempt> attempts = new ConcurrentHashMap<>();
 
-  /** Guarded by itself, together with the changes of {@link #attempts}. */
+  /** Guarded by its own monitor, which also guards updates to {@link #attempts}. */
   private final AttemptHolders holders = new AttemptHolders();
 
-  /** The logs of the attempts that have written any. */
+  /** The log buffers of the attempts that have logged something. */
   private final Map<Assignment, LogTail> logs =
       Collections.synchronizedMap(new BoundedMap<>(MAX_LOGS));
 
-  /** The version of the code that has begun each attempt, which a new channel has to hear again. */
+  /** The code version that started each attempt, retained to be resent on a new channel. */
   private final Map<Assignment, String> codeVersions =
       Collections.synchronizedMap(new BoundedMap<>(MAX_ATTEMPTS));
 
@@ -82,21 +82,23 @@ final class IncomingAttempts {
     }
   }
 
-  private boolean hasRoomFor(PeerId requester) {
+  private boolean hasCapacityFor(PeerId requester) {
     return attempts.size() < ATTEMPTS_PER_PEER
         || (attempts.size() < MAX_ATTEMPTS
             && attempts.values().stream().filter(it -> it.requester().equals(requester)).count()
                 < ATTEMPTS_PER_PEER);
   }
 
-  /** Checks who presents an award, and begins its attempt. */
+  /** Authorizes the sender of an award, and starts the attempt. */
   private void accept(WorkStream.Channel channel, WorkMessage.Award award) throws IOException {
     PeerId requester = channel.remotePeer();
-    // Unlike a decline, this lets an instance try again whose lease is not known here yet.
+    // Reset the channel instead of declining, so that the requester retries. It may be a new
+    // application instance that looks restricted only because this peer has not yet read its lease
+    // from the store.
     if (closed
-        || !hasRoomFor(requester)
+        || !hasCapacityFor(requester)
         || context.config().permissions().isRestricted(requester)) {
-      throw new IOException("this worker takes no attempt of this requester now");
+      throw new IOException("this worker is not accepting attempts from this requester");
     }
     Assignment assignment =
         new Assignment(award.credential().awardedBy(), award.attempt(), award.reservation());
@@ -110,7 +112,7 @@ final class IncomingAttempts {
     IncomingAttempt attempt = attach(channel, assignment, award);
     if (attempt == null) {
       channel.finish(
-          new WorkMessage.Decline(DeclineReason.NO_BID, "another requester has this attempt"));
+          new WorkMessage.Decline(DeclineReason.NO_BID, "another requester owns this attempt"));
     } else {
       channel.deliverTo(attempt);
       attempt.begin();
@@ -130,9 +132,9 @@ final class IncomingAttempts {
   }
 
   /**
-   * Confirms an award on its latest channel. After a cut link, an older presentation can reach the
-   * core when that channel has already ended. The core must then hear of the loss again, or a
-   * stopping worker would wait for an acknowledgement that never comes.
+   * Confirms an award on its latest channel. After a network partition, an older copy of the award
+   * can reach the core after that channel has closed. The core must then be notified again that the
+   * requester is lost, or a stopping worker would wait forever for an acknowledgement.
    */
   void confirm(Assignment assignment, boolean needsPayload) {
     IncomingAttempt attempt;
@@ -152,7 +154,10 @@ final class IncomingAttempts {
     with(assignment, attempt -> attempt.sendCodeVersion(codeVersion));
   }
 
-  /** Gives an attempt to a channel, in place of its earlier one; null if that one keeps it. */
+  /**
+   * Binds an attempt to a channel, replacing the previous channel. Returns null if the attempt
+   * stays with its current requester.
+   */
   private @Nullable IncomingAttempt attach(
       WorkStream.Channel channel, Assignment assignment, WorkMessage.Award award) {
     IncomingAttempt attempt;
@@ -174,7 +179,7 @@ final class IncomingAttempts {
     return attempt;
   }
 
-  /** The requester that this worker obeys for an attempt. */
+  /** Returns the requester that currently owns an attempt. */
   PeerId holderOf(Assignment assignment) {
     synchronized (holders) {
       return holders.of(assignment);
@@ -203,7 +208,7 @@ final class IncomingAttempts {
   /**
    * Ends all attempts.
    *
-   * @param deadline the time until which last messages may be written, by {@link System#nanoTime}
+   * @param deadline the {@link System#nanoTime} deadline for writing final messages
    */
   void close(long deadline) {
     closed = true;

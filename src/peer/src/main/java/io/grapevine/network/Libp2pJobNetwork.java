@@ -42,7 +42,7 @@ public final class Libp2pJobNetwork implements JobNetwork {
   /**
    * Creates the job network without starting it.
    *
-   * @param tracing the tracing that gives the traces that payloads carry
+   * @param tracing the source of the trace context that is sent with payloads
    */
   public Libp2pJobNetwork(
       PeerNetwork network, NetworkConfig config, NetworkObserver observer, JobTracing tracing) {

@@ -12,11 +12,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * The end of an attempt's log at its worker. It outlives the attempt's stream, so a requester that
- * reconnects also gets what was logged meanwhile. Thread-safe.
+ * Buffers the tail of an attempt's log on the worker. The buffer outlives the attempt's stream, so
+ * a requester that reconnects also receives what was logged in the meantime. Thread-safe.
  */
 final class LogTail {
-  /** New lines are collected for this long before they are sent. */
+  /** How long new lines are buffered before they are sent. */
   static final Duration SEND_INTERVAL = Duration.ofMillis(500);
 
   private static final Executor LATER =

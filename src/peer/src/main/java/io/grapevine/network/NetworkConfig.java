@@ -5,11 +5,11 @@ import io.grapevine.libp2p.peer.PeerId;
 import java.util.Set;
 
 /**
- * Limits for the exchange with other peers.
+ * Configuration for exchanging jobs with other peers.
  *
- * @param folder the folder for the files that arrive
+ * @param folder the folder for incoming files
  * @param allowedWorkers the only peers that may work for this one; empty for all
- * @param keepsLedger whether this peer wants the outcomes of all jobs
+ * @param keepsLedger whether this peer stores the outcomes of all jobs
  */
 public record NetworkConfig(
     FileFolder folder,

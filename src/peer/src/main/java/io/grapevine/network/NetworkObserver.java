@@ -4,30 +4,31 @@ import io.grapevine.libp2p.host.HostObserver;
 import io.grapevine.libp2p.pubsub.PubSubObserver;
 
 /**
- * Counts events of the network, from the libp2p stack to the messages between peers. Called from
- * any thread; must not block.
+ * Receives network events for metrics, from both the libp2p stack and the job protocols. Methods
+ * are called from any thread and must not block.
  */
 public interface NetworkObserver extends HostObserver, PubSubObserver {
-  /** Counts nothing. */
+  /** An observer that ignores all events. */
   NetworkObserver NONE = new NetworkObserver() {};
 
-  /** A malformed message ended a stream of this protocol. */
+  /** Called when a malformed message terminates a stream of the given protocol. */
   default void streamMalformed(String protocol) {}
 
-  /** So many messages left in one frame of a work stream, with so many receipts in one envelope. */
+  /** Called for each frame sent on a work stream, with its number of messages and receipts. */
   default void workFrameSent(int messages, int receipts) {}
 
-  /** A piece of a blob was sent to another peer, or has come from one. */
+  /** Called when a chunk of a blob is sent to or received from another peer. */
   default void fileBytesMoved(int bytes, boolean outbound) {}
 
-  /** Outcomes were read from the ledger of another peer, known ones included. */
+  /** Called with the number of outcomes read from another peer's ledger, including duplicates. */
   default void outcomesFetched(int outcomes) {}
 
-  /** A dial of discovery ended. */
+  /** Called when a dial started by peer discovery succeeds or fails. */
   default void peerDialled(boolean reached) {}
 
   /**
-   * A bid or refusal could not be sent, or a bid came from a peer that is not an allowed worker.
+   * Called when a bid or refusal cannot be sent, or a bid arrives from a peer that is not an
+   * allowed worker.
    */
   default void bidDropped() {}
 }

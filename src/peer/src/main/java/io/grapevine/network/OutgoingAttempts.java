@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
-/** The requester's ends of all attempts, and its {@link WorkStream} to each worker. */
+/** Manages the requester side of all attempts, and the {@link WorkStream} to each worker. */
 final class OutgoingAttempts {
   private static final Duration MAX_IDLE = Duration.ofSeconds(20);
 
@@ -24,7 +24,7 @@ final class OutgoingAttempts {
   private final Map<AttemptId, OutgoingAttempt> attempts = new ConcurrentHashMap<>();
   private final Set<WorkStream> streams = ConcurrentHashMap.newKeySet();
 
-  /** The stream that each worker's next attempts share. */
+  /** The current stream to each worker, shared by new attempts. */
   private final Map<PeerId, WorkStream> shared = new ConcurrentHashMap<>();
 
   /** Opens links to workers, this peer included. */
@@ -40,13 +40,13 @@ final class OutgoingAttempts {
   }
 
   /**
-   * Presents an award. If that was done before, the earlier stream may be dead and gets no more.
+   * Sends an award. If the award is being resent, the previous stream may be dead and is retired.
    */
   void dial(SchedulerEffect.Dial award) {
     with(
         award.attempt(),
         earlier -> {
-          earlier.distrustStream();
+          earlier.retireStream();
           earlier.detach();
         });
     OutgoingAttempt attempt = new OutgoingAttempt(context, award, this);
@@ -54,7 +54,7 @@ final class OutgoingAttempts {
     attempt.present();
   }
 
-  /** Opens a channel to a worker, and a stream for it if that is needed. Never waits. */
+  /** Opens a channel to a worker, creating a stream if necessary. Never blocks. */
   synchronized WorkStream.Channel open(SchedulerEffect.Dial award, OutgoingAttempt attempt) {
     PeerId worker = award.worker();
     Optional<WorkStream.Channel> onShared =
@@ -88,12 +88,12 @@ final class OutgoingAttempts {
     attempts.remove(id, attempt);
   }
 
-  /** Applies the action to the attempt, unless that is over. */
+  /** Applies the action to the attempt, unless the attempt has ended. */
   void with(AttemptId id, Consumer<OutgoingAttempt> action) {
     Optional.ofNullable(attempts.get(id)).ifPresent(action);
   }
 
-  /** Leaves the attempts of a job. Its workers continue. */
+  /** Detaches from a job's attempts without cancelling them, so their workers continue. */
   void detach(JobId job) {
     attempts.keySet().stream()
         .filter(id -> id.job().equals(job))
@@ -103,7 +103,7 @@ final class OutgoingAttempts {
   /**
    * Ends all attempts.
    *
-   * @param deadline the time until which last messages may be written, by {@link System#nanoTime}
+   * @param deadline the {@link System#nanoTime} deadline for writing final messages
    */
   void close(long deadline) {
     attempts.values().forEach(OutgoingAttempt::detach);

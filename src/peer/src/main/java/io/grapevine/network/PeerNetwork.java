@@ -14,11 +14,11 @@ import java.util.stream.Collectors;
 /**
  * The libp2p stack of one peer.
  *
- * @param discovery the peer discovery, or empty for a stack that does not look for peers
+ * @param discovery the peer discovery, or empty for a stack that does not discover peers
  */
 public record PeerNetwork(Swarm host, GossipService gossip, Optional<Discovery> discovery)
     implements AutoCloseable {
-  /** The connections and topics of this moment. */
+  /** Returns a snapshot of the current connections and topics. */
   public NetworkSnapshot view() {
     return new NetworkSnapshot(
         host.peerId(),

@@ -20,15 +20,15 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides what another peer may do here. A <em>restricted peer</em> gets only jobs of its own
- * types, and can announce no others. It returns children only if its invitation allows that, and
- * only of those types. Its offers, awards, outcomes and HTTP calls are ignored, and it cannot read
- * the ledger.
+ * Decides what another peer is allowed to do. A <em>restricted peer</em> may receive and announce
+ * only the work types that it was invited for. It may return children only if its invitation allows
+ * that, and only of those work types. Its offers, awards, outcomes and HTTP calls are ignored, and
+ * it cannot read the ledger.
  *
- * <p>A peer is restricted if its membership names types. Where the store says who belongs, as in an
- * application, so is each peer without a current lease there. No question waits for the store,
- * which is read once a second. During an outage the last answer holds. Safe for use by many
- * threads.
+ * <p>A peer is restricted if its membership lists work types. In an application, the store defines
+ * the full members, so any peer without a current lease in the store is restricted too. The store
+ * is polled once a second, so checks never block on it. During an outage, the last value read
+ * remains in effect. Thread-safe.
  */
 public final class PeerPermissions implements AutoCloseable {
   private final PeerId self;
@@ -37,7 +37,8 @@ public final class PeerPermissions implements AutoCloseable {
   private volatile Set<PeerId> instances = Set.of();
 
   /**
-   * @param store a function that reads the peers with a lease; null if a lease does not matter
+   * @param store a function that reads the peers with a lease; null if permissions do not depend on
+   *     leases
    */
   public PeerPermissions(
       PeerId self, NetworkMembers members, @Nullable Supplier<List<PeerId>> store) {
@@ -57,8 +58,8 @@ public final class PeerPermissions implements AutoCloseable {
   }
 
   /**
-   * A stranger counts as a restricted peer without types, since anybody can sign outcomes with a
-   * new key.
+   * Whether a peer is restricted. A non-member counts as restricted with no work types, because
+   * anyone can generate a key and sign outcomes with it.
    */
   public boolean isRestricted(PeerId peer) {
     return !peer.equals(self)
@@ -72,8 +73,8 @@ public final class PeerPermissions implements AutoCloseable {
         || members.rightsOf(worker).filter(it -> !it.isFull() && it.allows(type)).isPresent();
   }
 
-  /** Says why a worker may not return children, and how to allow that; empty if it may. */
-  Optional<String> objectionToChildrenOf(PeerId worker) {
+  /** Returns why a worker may not return children and how to allow it, or empty if it may. */
+  Optional<String> childrenDenialReason(PeerId worker) {
     if (!isRestricted(worker)) {
       return Optional.empty();
     }
@@ -86,15 +87,15 @@ public final class PeerPermissions implements AutoCloseable {
     }
     String types = rights.types().stream().map(WorkType::name).collect(Collectors.joining(" "));
     return Optional.of(
-        "its worker was not invited to return children. If you trust it to choose payloads for"
-            + " other machines, run: "
+        "its worker's invitation does not allow it to return children. If you trust it to choose"
+            + " payloads for other machines, run: "
             + "grapevine allow %s --children %s"
                 .formatted(rights.isPool() ? rights.pool() : worker, types));
   }
 
   /**
-   * The first type in a worker's result that it may not give to a child. A malformed list is
-   * refused later.
+   * Returns the first child work type in a result that the worker is not allowed to use. A
+   * malformed list is rejected later.
    */
   Optional<WorkType> forbiddenChild(PeerId worker, WorkType parent, Content result)
       throws IOException {
@@ -113,20 +114,25 @@ public final class PeerPermissions implements AutoCloseable {
     return Optional.empty();
   }
 
-  /** Says why a worker does not get a type. */
-  String objectionTo(PeerId worker) {
+  /** Returns the reason why a worker is not allowed to run a work type. */
+  String denialReason(PeerId worker) {
     return members.rightsOf(worker).filter(Rights::isFull).isPresent()
         ? "it has no lease in the store"
-        : "it was not invited for this type, which an administrator can change with grapevine"
-            + " allow";
+        : "its invitation does not include this work type; an administrator can add it with"
+            + " grapevine allow";
   }
 
-  /** Removes from an announcement what its peer may not do. */
-  Announcement permitted(Announcement said) {
-    return isRestricted(said.peer()) ? said.onlyAsWorkerOf(type -> mayDo(said.peer(), type)) : said;
+  /** Removes the work types and capabilities that the announcing peer is not allowed to offer. */
+  Announcement permitted(Announcement announcement) {
+    return isRestricted(announcement.peer())
+        ? announcement.onlyAsWorkerOf(type -> mayDo(announcement.peer(), type))
+        : announcement;
   }
 
-  /** Reads the store now, since a peer that has just connected may be a new instance. */
+  /**
+   * Triggers an immediate poll of the store, since a newly connected peer may be a new application
+   * instance with a lease.
+   */
   void connected() {
     Optional.ofNullable(poll).ifPresent(PeriodicTask::wake);
   }

@@ -3,12 +3,12 @@ package io.grapevine.network;
 import io.grapevine.job.WorkType;
 import java.util.List;
 
-/** Names of the topics and stream protocols, version 1 of the protocol. */
+/** Names of the gossip topics and stream protocols in protocol version 1. */
 public final class Topics {
-  /** Outcomes of all jobs. */
+  /** Topic for job outcomes. */
   public static final String OUTCOMES = "/grapevine/1/outcomes";
 
-  /** Announcements of all peers. */
+  /** Topic for peer announcements. */
   public static final String PEERS = "/grapevine/1/peers";
 
   /** Stream for bids and refusals. */
@@ -20,10 +20,12 @@ public final class Topics {
   /** Stream on which the receiver of a payload or result fetches its files. */
   public static final String FILES_PROTOCOL = "/grapevine/1/files";
 
-  /** Stream that asks whether an attempt is still wanted, see {@link AttemptChecks}. */
+  /**
+   * Stream on which a worker asks whether an attempt is still needed; see {@link AttemptChecks}.
+   */
   public static final String ATTEMPT_PROTOCOL = "/grapevine/1/attempt";
 
-  /** Stream that reads the ledger of another peer. */
+  /** Stream for reading another peer's ledger. */
   public static final String LEDGER_PROTOCOL = "/grapevine/1/ledger";
 
   /** Stream on which a worker describes a work type. */
@@ -43,12 +45,12 @@ public final class Topics {
 
   private Topics() {}
 
-  /** Offers of one work type. */
+  /** Returns the topic for offers of the given work type. */
   public static String offers(WorkType type) {
     return OFFERS + type.name();
   }
 
-  /** Whether a topic belongs to this protocol. Subscriptions to others are not stored. */
+  /** Whether a topic belongs to this protocol. Subscriptions to other topics are not stored. */
   public static boolean isKnown(String topic) {
     return topic.equals(OUTCOMES) || topic.equals(PEERS) || topic.startsWith(OFFERS);
   }

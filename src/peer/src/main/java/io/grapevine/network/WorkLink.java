@@ -24,9 +24,9 @@ interface WorkLink {
   byte[] read() throws IOException;
 
   /**
-   * Reads the next content of the last frame, which is not empty.
+   * Reads the next payload or result body that follows the last frame. The size must be positive.
    *
-   * @param onArrival a callback that runs for each part, since a content may take longer than a
+   * @param onArrival a callback that runs after each chunk, because the read may take longer than a
    *     lease
    */
   Bytes readContent(int size, Runnable onArrival) throws IOException;
@@ -36,18 +36,20 @@ interface WorkLink {
   /** Whether the connection will close after its last stream. */
   boolean goingAway();
 
-  /** Ends both directions after what was written has left. */
+  /** Closes both directions after flushing pending writes. */
   void close();
 
-  /** Ends both directions at once. */
+  /** Aborts both directions immediately. */
   void reset();
 
   /** A libp2p stream to another peer. */
   record Remote(Stream stream) implements WorkLink {
-    /** How long the other end may stop reading. */
+    /** The write timeout, which limits how long the other end may stop reading. */
     private static final Duration MAX_STALL = Duration.ofMinutes(10);
 
-    /** A requester is silent while its jobs run, and an award lasts a week at most. */
+    /**
+     * The read timeout. A requester sends nothing while its jobs run, which can take up to a week.
+     */
     private static final Duration MAX_SILENCE = Duration.ofDays(8);
 
     public Remote {
@@ -74,7 +76,7 @@ interface WorkLink {
       byte[] content = new byte[size];
       for (int done = 0; done < size; onArrival.run()) {
         int count = stream.input().read(content, done, size - done);
-        WireFields.require(count >= 0, "the stream ends within a content");
+        WireFields.require(count >= 0, "the stream ended in the middle of a payload or result");
         done += count;
       }
       return Bytes.wrap(content);
@@ -102,8 +104,8 @@ interface WorkLink {
   }
 
   /**
-   * A link from this peer to itself, so that its own worker takes part like any other. Contents are
-   * not copied.
+   * An in-memory link from this peer to itself, so that the local worker uses the same protocol as
+   * a remote one. Content is passed by reference.
    */
   record Local(Pipe incoming, Pipe outgoing) implements WorkLink {
 
@@ -152,7 +154,7 @@ interface WorkLink {
     }
   }
 
-  /** One direction of a local link, with room for one frame. */
+  /** One direction of a local link. It buffers a single frame. */
   final class Pipe {
     private final Queue<Bytes> pieces = new ArrayDeque<>();
     private boolean isClosed;

@@ -36,31 +36,34 @@ import org.slf4j.LoggerFactory;
 /**
  * One end of the stream between a requester and a worker. Each attempt has a {@link Channel} on it.
  *
- * <p>Whatever waits together travels together. A message is queued, and the stream's writer takes
- * all that are there when it gets to them. So the award of a lone job leaves at once. But when one
- * commit awards fifty jobs, they go in one frame, and their results come back in a few, with one
- * signature each.
+ * <p>Messages are batched. Senders add them to a queue, and the writer thread drains the queue into
+ * one frame. A single award is therefore sent immediately. When one commit awards fifty jobs, they
+ * are sent in one frame, and their results return in a few frames with one signature each.
  *
- * <p>Attempts hardly slow each other down, because all contents are small. Anything larger is
- * fetched from the {@link FileServer} of its sender. Safe for use by many threads.
+ * <p>There is little head-of-line blocking between attempts, because only small payloads and
+ * results are sent inline. Larger ones are fetched from the sender's {@link FileServer}.
+ * Thread-safe.
  */
 final class WorkStream {
   private static final Logger LOG = LoggerFactory.getLogger(WorkStream.class);
 
-  /** The largest payload or result on this stream, in bytes. */
+  /** Maximum size of an inline payload or result, in bytes. */
   static final int MAX_CONTENT = SchedulerEffect.SendPayload.MAX_EARLY_SIZE;
 
-  /** So many waiting messages show that the other end has stopped reading. */
+  /** Maximum send queue length. Reaching it means that the other end has stopped reading. */
   private static final int MAX_WAITING = 8_192;
 
-  /** Receivers are told at most this often that the other end is alive. */
+  /** Minimum interval between notifying receivers that the other end is alive. */
   private static final Duration HEARD_INTERVAL = Duration.ofMillis(20);
 
-  /** Resets a stream whose last messages have not left in time. */
+  /** Delayed executor that resets a closed stream if its final messages are not written in time. */
   private static final Executor AFTER_END_LIMIT =
       CompletableFuture.delayedExecutor(10, TimeUnit.SECONDS);
 
-  /** With so many attempts the writer lingers, because a signature costs more than a short job. */
+  /**
+   * Number of open channels at which the writer starts to linger before each frame. More results
+   * then share one signature, which matters because signing takes longer than running a short job.
+   */
   private static final int MANY_ATTEMPTS = 8;
 
   private static final Duration LINGER = Duration.ofMillis(1);
@@ -84,28 +87,28 @@ final class WorkStream {
   private boolean isClosed;
 
   // These fields are confined to the thread that reads.
-  private long heardAt = System.nanoTime() - HEARD_INTERVAL.toNanos();
+  private long notifiedAt = System.nanoTime() - HEARD_INTERVAL.toNanos();
   private long unread;
   private Bytes envelope = NOTHING;
   private @Nullable Map<JobId, Receipt> receipts;
 
-  /** The attempt at one end of a channel. It is called by the thread that reads. */
+  /** Callbacks for the attempt at one end of a channel, invoked on the reader thread. */
   interface Receiver {
     /**
-     * Handles a message of the other end.
+     * Handles a message from the other end.
      *
      * @throws IOException to break the channel
      */
     void receive(Channel channel, WorkMessage message) throws IOException;
 
-    /** Bytes have arrived on the stream, for whichever attempt. */
-    default void heard() {}
+    /** Called when data arrives on the stream, for any attempt. */
+    default void onActivity() {}
 
-    /** The channel has ended without a last message. */
-    void broke(IOException failure);
+    /** Called when the channel breaks without a final message. */
+    void onBroken(IOException failure);
   }
 
-  /** Begins the attempts of the awards that arrive. */
+  /** Starts an attempt for each incoming award. */
   @FunctionalInterface
   interface Acceptor {
     void accept(Channel channel, WorkMessage.Award award) throws IOException;
@@ -118,9 +121,9 @@ final class WorkStream {
   }
 
   /**
-   * A message that is not sent yet.
+   * A message in the send queue.
    *
-   * @param receipt the statement for the receipt if the message is a result, otherwise null
+   * @param receipt the data to be signed in the receipt if the message is a result, otherwise null
    */
   private record Waiting(
       Channel channel,
@@ -129,8 +132,8 @@ final class WorkStream {
       ReceiptCodec.@Nullable Statement receipt) {}
 
   /**
-   * A stream that accepts messages before it is open, and closes when it has had no channel for
-   * {@code maxIdle}.
+   * Creates a stream. It queues messages until the link is open, and closes after being idle with
+   * no channels for {@code maxIdle}.
    */
   WorkStream(NetworkContext context, PeerId remotePeer, Duration maxIdle) {
     this.context = context;
@@ -138,7 +141,7 @@ final class WorkStream {
     this.maxIdle = maxIdle;
   }
 
-  /** Opens a channel as the requester; empty if the stream takes no more attempts. */
+  /** Opens a channel as the requester; empty if the stream accepts no new attempts. */
   synchronized Optional<Channel> open(Receiver attempt) {
     WorkLink open = link;
     if (open != null && open.goingAway()) {
@@ -163,7 +166,7 @@ final class WorkStream {
     return link != null;
   }
 
-  /** Takes no more attempts, and closes after the last one. */
+  /** Stops accepting new attempts, and closes the stream when the last channel has closed. */
   synchronized void retire() {
     isRetired = true;
     if (channels.isEmpty()) {
@@ -171,7 +174,7 @@ final class WorkStream {
     }
   }
 
-  /** Ends the stream when what waits has been written. */
+  /** Closes the stream after the queued messages have been written. */
   synchronized void close() {
     if (!isClosed) {
       isClosed = true;
@@ -180,7 +183,10 @@ final class WorkStream {
     }
   }
 
-  /** Waits for the end after {@link #close}, until a deadline by {@link System#nanoTime}. */
+  /**
+   * Waits for {@link #close} to complete, and resets the stream at the {@link System#nanoTime}
+   * deadline.
+   */
   void awaitEnd(long deadline) {
     try {
       var _ = written.await(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
@@ -190,7 +196,10 @@ final class WorkStream {
     resetUnlessWritten();
   }
 
-  /** A reset would lose what a closed link still has in its buffer. */
+  /**
+   * Resets the link if the writer has not finished. Once it has, a reset would only discard data
+   * that is still buffered for sending.
+   */
   private synchronized void resetUnlessWritten() {
     WorkLink open = link;
     if (open != null && written.getCount() > 0) {
@@ -255,7 +264,7 @@ final class WorkStream {
       Objects.requireNonNull(channel).fail(failure);
     }
     if (unread > MAX_CONTENT) {
-      throw new IOException("a content was not read to its end");
+      throw new IOException("a payload or result was not read completely");
     }
     if (unread > 0) {
       open.skipContent(unread);
@@ -269,9 +278,11 @@ final class WorkStream {
   }
 
   private void heard() {
-    if (System.nanoTime() - heardAt >= HEARD_INTERVAL.toNanos()) {
-      heardAt = System.nanoTime();
-      channels.values().forEach(it -> Optional.ofNullable(it.receiver).ifPresent(Receiver::heard));
+    if (System.nanoTime() - notifiedAt >= HEARD_INTERVAL.toNanos()) {
+      notifiedAt = System.nanoTime();
+      channels
+          .values()
+          .forEach(it -> Optional.ofNullable(it.receiver).ifPresent(Receiver::onActivity));
     }
   }
 
@@ -289,7 +300,7 @@ final class WorkStream {
 
   private void writeAll(WorkLink open) {
     try {
-      while (awaitNews()) {
+      while (awaitOutput()) {
         if (channels.size() >= MANY_ATTEMPTS) {
           Thread.sleep(LINGER);
         }
@@ -308,7 +319,7 @@ final class WorkStream {
   }
 
   /** Waits until there is something to write. Returns false at the end of the stream. */
-  private synchronized boolean awaitNews() throws InterruptedException {
+  private synchronized boolean awaitOutput() throws InterruptedException {
     while (waiting.isEmpty() && !isHeartbeatDue && !isClosed) {
       wait(maxIdle.toMillis());
       if (channels.isEmpty() && System.nanoTime() - sentAt >= maxIdle.toNanos()) {
@@ -318,9 +329,7 @@ final class WorkStream {
     return !waiting.isEmpty() || !isClosed;
   }
 
-  /**
-   * Removes as many waiting messages as fit into a frame. Its envelope has one receipt for a job.
-   */
+  /** Dequeues as many messages as fit in one frame. A frame holds at most one receipt per job. */
   private synchronized List<Waiting> take() {
     List<Waiting> taken = new ArrayList<>();
     Set<JobId> results = new HashSet<>();
@@ -355,12 +364,12 @@ final class WorkStream {
         messages.stream().map(Waiting::content).filter(it -> it.size() > 0).toList());
   }
 
-  /** The part of the stream that belongs to one attempt. What is sent after its end is dropped. */
+  /** A logical channel for one attempt. Messages sent after it is closed are dropped. */
   final class Channel {
     private final long number;
     private volatile @Nullable Receiver receiver;
 
-    /** The number of its messages that wait. Guarded by the stream. */
+    /** The number of this channel's messages in the send queue. Guarded by the stream's monitor. */
     private int queued;
 
     private Channel(long number) {
@@ -383,7 +392,7 @@ final class WorkStream {
       return channels.get(number) == this;
     }
 
-    /** Whether earlier messages still wait to be sent. */
+    /** Whether this channel still has messages in the send queue. */
     boolean isBusy() {
       synchronized (WorkStream.this) {
         return queued > 0;
@@ -403,7 +412,7 @@ final class WorkStream {
       }
     }
 
-    /** Sends an empty frame, unless the stream has sent anything within this time. */
+    /** Sends an empty frame as a heartbeat, unless anything was sent within the given duration. */
     void heartbeat(Duration unlessWithin) {
       synchronized (WorkStream.this) {
         isHeartbeatDue |= System.nanoTime() - sentAt >= unlessWithin.toNanos();
@@ -411,7 +420,7 @@ final class WorkStream {
       }
     }
 
-    /** Ends the channel with a message, after those that wait. */
+    /** Queues a final message behind any pending ones, and closes the channel. */
     void finish(WorkMessage last) {
       synchronized (WorkStream.this) {
         send(last);
@@ -420,8 +429,8 @@ final class WorkStream {
     }
 
     /**
-     * Ends the channel with a message, in place of those that wait. So no payload leaves
-     * afterwards.
+     * Discards pending messages, including any payload, then queues a final message and closes the
+     * channel.
      */
     void abort(WorkMessage last) {
       synchronized (WorkStream.this) {
@@ -431,8 +440,10 @@ final class WorkStream {
     }
 
     /**
-     * A cancellation means nothing without its award. Any other award must go, or it could arrive
-     * late and displace the channel on which it was presented again.
+     * Discards this channel's queued messages. If a cancellation follows, the award is retained,
+     * because the worker could not interpret the cancellation without it. In all other cases the
+     * award must be discarded, because it could arrive late and displace the channel on which it
+     * was resent.
      */
     private void dropWaiting(boolean keepsAward) {
       if (isOpen() && queued > 0) {
@@ -442,7 +453,9 @@ final class WorkStream {
       }
     }
 
-    /** Ends the channel because the other side has. Returns false if it was over already. */
+    /**
+     * Closes the channel without notifying the other side. Returns false if it was already closed.
+     */
     boolean drop() {
       synchronized (WorkStream.this) {
         dropWaiting(/* keepsAward= */ false);
@@ -467,15 +480,17 @@ final class WorkStream {
 
     private void broke(IOException failure) {
       if (drop() && receiver != null) {
-        receiver.broke(failure);
+        receiver.onBroken(failure);
       }
     }
 
     /** Reads the content of the message that is being delivered. */
     Bytes readContent() throws IOException {
-      WireFields.require(unread <= MAX_CONTENT, "a content is too large for a work stream");
+      WireFields.require(
+          unread <= MAX_CONTENT, "a payload or result is too large for a work stream");
       int size = (int) unread;
-      // After a failure the start of the next frame is unknown, so the stream has to end.
+      // If the read below fails, the start of the next frame is unknown. This value then forces the
+      // stream to end.
       unread = Long.MAX_VALUE;
       Bytes content =
           size == 0
@@ -486,8 +501,8 @@ final class WorkStream {
     }
 
     /**
-     * The receipts of the frame that is being delivered. Their signature is checked once, unless it
-     * is this peer's own.
+     * Returns the receipts of the frame being delivered. Their signature is verified once per
+     * frame, and not at all on a local link.
      *
      * @throws MalformedException if they cannot be read, or their worker has not signed them
      */

@@ -31,9 +31,9 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Lists the work types of this peer and of its workers. Announcements have only their names,
- * because every peer hears all of them. So the rest is fetched from a worker when a client asks for
- * the list. Thread-safe.
+ * Lists the work types of this peer and its workers. Announcements carry only the type names,
+ * because they are broadcast to every peer. Descriptions and schemas are fetched from a worker when
+ * a client requests the list. Thread-safe.
  */
 public final class WorkTypeDirectory implements KnownWorkTypes {
   private static final int MAX_REMOTE_TYPES = 256;
@@ -57,7 +57,7 @@ public final class WorkTypeDirectory implements KnownWorkTypes {
 
   private record Fetch(long startedNanos, CompletableFuture<WorkTypeDescription> description) {}
 
-  /** Creates the directory, and begins to answer other peers. */
+  /** Creates the directory, and registers the handler for requests from other peers. */
   public WorkTypeDirectory(
       Swarm host,
       List<WorkTypeDescription> ownTypes,

@@ -2,11 +2,12 @@ package io.grapevine.os;
 
 import java.util.regex.Pattern;
 
-/** The environment of the processes that do work for a peer. */
+/** Prepares the environment variables of the child processes that run jobs. */
 public final class TaskEnvironment {
   /**
-   * Spring reads settings from all of these. The two exceptions are for clients, so that a task can
-   * submit jobs.
+   * Matches the environment variables that can carry the peer's Spring settings. {@code
+   * GRAPEVINE_URL} and {@code GRAPEVINE_KEY} are excluded, because a task needs them to submit
+   * jobs.
    */
   private static final Pattern OF_PEER =
       Pattern.compile(
@@ -14,7 +15,10 @@ public final class TaskEnvironment {
 
   private TaskEnvironment() {}
 
-  /** Removes the settings of the peer, which include its invitation and its keys. */
+  /**
+   * Removes the environment variables that configure the peer, which may contain its invitation and
+   * keys.
+   */
   public static ProcessBuilder withoutSettings(ProcessBuilder process) {
     process.environment().keySet().removeIf(OF_PEER.asMatchPredicate());
     return process;

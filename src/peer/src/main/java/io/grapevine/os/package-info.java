@@ -1,6 +1,6 @@
 /**
- * Tells which operating system this is. Like the JDK, every package may use it, except for the
- * cores and the network stack.
+ * Operating system detection and the environment of child processes. Any package may use this one,
+ * except for the protocol's state machines and the network stack.
  */
 @NullMarked
 package io.grapevine.os;

@@ -6,15 +6,16 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits of a store.
+ * Retention limits and lease settings of a store.
  *
  * @param keptFor how long jobs that have succeeded are kept
  * @param deadKeptFor how long the other finished jobs are kept
- * @param maxKept the maximum number of jobs that are kept of each of these two groups
+ * @param maxKept the maximum number of jobs kept in each of these two groups
  * @param maxKeptBytes the maximum number of bytes of payloads and results in each group
- * @param maxResultsBytes the most bytes in the files of results and of dead jobs; absent for the
+ * @param maxResultsBytes the maximum total size of result files and dead jobs' files; null for the
  *     default, which depends on where files are stored
- * @param lease the time after which others take over the unfinished jobs of a silent requester
+ * @param lease the time after which others take over the unfinished jobs of an unresponsive
+ *     requester
  * @param mayBeShared whether another requester can open the database while this one runs
  */
 public record JobStoreConfig(

@@ -4,11 +4,13 @@ import io.grapevine.job.JobOptions;
 import java.util.List;
 
 /**
- * The options that the code of a handler declares for its jobs. Workers announce none of them.
+ * The job options that a handler declares in code. Workers do not announce them to other peers.
  *
- * @param defaults the attempts, backoff and attempt timeout, which a requester with this handler
- *     gives each job that has none of its own. They take precedence over the queue's defaults
- * @param others the names of further options, which only the code's own client applies
+ * @param defaults the default maximum attempts, backoff and attempt timeout. A requester that has
+ *     this handler applies them to jobs that do not set them. They take precedence over the queue's
+ *     defaults
+ * @param others the names of other declared options, which apply only when the job is submitted
+ *     through the declaring code's own client
  */
 public record DeclaredOptions(JobOptions defaults, List<String> others) {
   public static final DeclaredOptions NONE = new DeclaredOptions(JobOptions.DEFAULTS, List.of());

@@ -5,32 +5,32 @@ import io.grapevine.job.selection.Requirements;
 import java.util.Set;
 
 /**
- * A handler that tells the requester what its payloads mean for routing, and what is secret in
- * them.
+ * A handler that can extract routing information from its payloads and identify their secret
+ * fields.
  */
 public interface PayloadInspector extends WorkHandler {
   /**
-   * The requirements that follow from a payload, such as the model that it names. A job has the
-   * hard ones, except for attributes that its client requires itself. Called for each payload that
-   * is submitted.
+   * Returns the requirements implied by a payload, such as the model that it specifies. The hard
+   * requirements are added to the job, except for attributes that the client has constrained
+   * itself. Called for each submitted payload.
    */
   default Requirements requirements(Content payload) {
     return Requirements.NONE;
   }
 
   /**
-   * The group of an item in a batch, such as the server that it needs; empty for none. Only four
-   * items of a group run at once, so that a slow one does not hold up the others. The item
-   * satisfies the schema.
+   * Returns the group of a batch item, such as the server that it needs, or an empty string for
+   * none. At most four items of a group run concurrently, so that a slow group does not block the
+   * others. The item has already been validated against the schema.
    */
   default String group(Content item) {
     return "";
   }
 
   /**
-   * The members of a payload or an item whose values are secret. Clients see {@code ***} instead of
-   * the value, or instead of each value if the member is an object. The store keeps the real values
-   * for as long as it keeps the payload.
+   * Returns the names of the JSON fields in a payload or item whose values are secret. Clients see
+   * {@code ***} instead of the value, or instead of each value if the field is an object. The store
+   * retains the real values for as long as it retains the payload.
    */
   default Set<String> secrets() {
     return Set.of();

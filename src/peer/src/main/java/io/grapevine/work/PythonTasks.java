@@ -4,12 +4,13 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The tasks whose Python processes this very process has started. Settings describe them as HTTP
- * endpoints. This has what no setting may claim of an endpoint.
+ * The Python tasks whose processes were started by this process. They are configured as HTTP
+ * endpoints, and this record carries the extra information that must not be settable through
+ * configuration.
  *
  * @param urls the URLs at which the tasks accept jobs
- * @param options what each task declares, by its name
- * @param resultSchemas the JSON Schema of each task's result, by its name
+ * @param options the options that each task declares, by task name
+ * @param resultSchemas the JSON Schema of each task's result, by task name
  */
 public record PythonTasks(
     Set<String> urls, Map<String, DeclaredOptions> options, Map<String, String> resultSchemas) {

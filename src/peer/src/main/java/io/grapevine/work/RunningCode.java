@@ -8,15 +8,15 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which version of its owner's code a worker runs. The owner can name it in the attribute {@value
- * #VERSION}. Otherwise whatever loads code for this process may report it here, as {@code grapevine
- * work} does for Python. Thread-safe.
+ * Tracks the version of the user code that a worker runs. The operator can set it with the {@value
+ * #VERSION} attribute. Otherwise, the component that loads the code may report it here, as {@code
+ * grapevine work} does for Python. Thread-safe.
  */
 public final class RunningCode {
-  /** The attribute with the version. */
+  /** The name of the attribute that holds the code version. */
   public static final String VERSION = Attributes.CODE_VERSION;
 
-  /** The attribute that says why the latest reload has failed, so that older code runs. */
+  /** The name of the attribute that holds the error if the last reload failed. */
   public static final String RELOAD_FAILURE = "reload-failure";
 
   private static volatile Map<String, String> reported = Map.of();
@@ -24,8 +24,7 @@ public final class RunningCode {
   private RunningCode() {}
 
   /**
-   * Reports the code that this process runs from now on, and why that is not the newest, if it is
-   * not.
+   * Reports the code version that this process now runs, and the error if the last reload failed.
    */
   public static void report(String version, @Nullable String reloadFailure) {
     reported =
@@ -39,19 +38,22 @@ public final class RunningCode {
         .replaceAll("[^ -~]", "?");
   }
 
-  /** The version of a worker with these attributes; empty if it has none. */
+  /** Returns the code version from the given attributes, or else the reported version, if any. */
   public static Optional<String> version(Attributes own) {
     return own.find(VERSION).or(() -> Optional.ofNullable(reported.get(VERSION)));
   }
 
-  /** Adds what was reported to the attributes that a worker announces, if they have room. */
+  /**
+   * Adds the reported values to a worker's attributes, unless that would exceed the attribute
+   * limit.
+   */
   public static Attributes addTo(Attributes own) {
     Map<String, String> all = new HashMap<>(reported);
     all.putAll(own.values());
     return all.size() > Attributes.MAX_COUNT ? own : Attributes.of(all);
   }
 
-  /** Adds the version to the attributes of a bid, if they have room. */
+  /** Adds the code version to a bid's attributes, unless that would exceed the attribute limit. */
   public static Readiness addTo(Readiness ready, Attributes own) {
     Map<String, String> all = new HashMap<>(ready.attributes().values());
     version(own).ifPresent(it -> all.putIfAbsent(VERSION, it));

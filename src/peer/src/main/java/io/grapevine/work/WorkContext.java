@@ -17,11 +17,11 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** The job that a handler runs. Thread-safe. */
+/** Gives a handler access to the job that it is running. Thread-safe. */
 public interface WorkContext {
   /**
-   * The job and the number of this attempt. The number leaves out awards whose work never began,
-   * such as those that met a rate limit.
+   * The job id and attempt number. The number does not count awards whose work never started, such
+   * as those that hit a rate limit.
    */
   AttemptId attempt();
 
@@ -29,20 +29,20 @@ public interface WorkContext {
   PeerId requester();
 
   /**
-   * The payload as the client sent it. It may have any size: read it by {@code bytes().stream()}.
-   * If it is JSON with files, {@code files()} has those.
+   * The payload as the client sent it. It can be arbitrarily large, so read it with {@code
+   * bytes().stream()}. For JSON with embedded files, {@code files()} returns the files.
    */
   Content payload();
 
-  /** Whether the payload is the result of another job, and so is no list of named arguments. */
+  /** Whether the payload is another job's result, rather than a set of named arguments. */
   default boolean isPiped() {
     return false;
   }
 
   /**
-   * The client that submitted the job, with the peer that accepted it and signed the name. Base
-   * access decisions on both, because each peer names its own clients. Empty if that peer names
-   * none.
+   * The client that submitted the job, together with the peer that accepted the job and signed the
+   * client's name. Base access decisions on both the name and the peer, because client names are
+   * unique only within a peer. Empty if that peer did not identify the client.
    */
   default Optional<Client> submitter() {
     return Optional.empty();
@@ -65,8 +65,9 @@ public interface WorkContext {
   }
 
   /**
-   * Whether the run has been stopped or its time is over. Only handlers that compute without
-   * blocking need to check; blocking calls are interrupted. A handler that gives up must throw.
+   * Whether the run has been stopped or has timed out. Only handlers that compute without blocking
+   * need to check; blocking calls are interrupted. A handler that stops early must throw an
+   * exception.
    */
   boolean isCancelled();
 
@@ -80,30 +81,37 @@ public interface WorkContext {
   void progress(int percent, String message);
 
   /**
-   * Adds text to the job's log, without waiting. The text brings its own line breaks. The requester
-   * stores the last 64 KiB of each attempt.
+   * Appends text to the job's log without blocking. No line break is added. The requester stores
+   * the last 64 KiB of each attempt's log.
    */
   void log(String text);
 
   /**
    * Opens a stream to which the handler writes its result; return {@link WorkResult#WRITTEN}
-   * afterwards. Calling it again starts over. The output is buffered, on disk if it is large.
+   * afterwards. Calling this again discards the earlier output. The output is buffered, on disk if
+   * it is large.
    */
   OutputStream output(String mediaType);
 
-  /** A folder for this attempt alone, which is created at the first call and deleted afterwards. */
+  /**
+   * A temporary folder for this attempt, created on first use and deleted when the attempt ends.
+   */
   default Path folder() throws IOException {
     return workspace().folder();
   }
 
-  /** Lays out the files of the payload in that folder, and collects those of the result. */
+  /**
+   * The workspace, which writes the payload's files to {@link #folder} and collects result files.
+   */
   Workspace workspace();
 
-  /** Takes the blobs of a result, so that they need not be copied when the handler returns. */
+  /**
+   * Storage for the result's blobs. Blobs written here need not be copied when the handler returns.
+   */
   FileFolder.Scope blobs();
 
   /**
-   * The payload as a JSON tree. For a large one, this waits until the worker has the memory.
+   * The payload as a JSON tree. For a large payload, this blocks until enough memory is available.
    *
    * @throws WorkFailedException (permanent) if it is not JSON
    */
@@ -117,15 +125,16 @@ public interface WorkContext {
   }
 
   /**
-   * The payload as a record or class of the handler's own.
+   * Deserializes the JSON payload to the given record or class.
    *
-   * @throws WorkFailedException (permanent) if it does not fit
+   * @throws WorkFailedException (permanent) if the payload does not match the class
    */
   default <T> T payloadAs(Class<T> form) {
     try {
       return JsonMapper.shared().readValue(payload().bytes().stream(), form);
-    } catch (JacksonException unfit) {
-      throw WorkFailedException.badInput("the payload does not fit: " + unfit.getOriginalMessage());
+    } catch (JacksonException mismatch) {
+      throw WorkFailedException.badInput(
+          "the payload does not match the expected type: " + mismatch.getOriginalMessage());
     }
   }
 }

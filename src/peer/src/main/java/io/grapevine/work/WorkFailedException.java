@@ -6,8 +6,8 @@ import java.io.IOException;
 import java.time.Duration;
 
 /**
- * The work cannot be done. The client sees the detail, so it says what happened and what to do, and
- * contains no secrets.
+ * Thrown by a handler to fail an attempt. The detail is shown to the client, so it should say what
+ * happened and what to do, and must not contain secrets.
  *
  * <p>The exception is unchecked, because Spring does not roll a transaction back on a checked
  * exception.
@@ -15,61 +15,64 @@ import java.time.Duration;
 public final class WorkFailedException extends RuntimeException {
   private Failure failure;
 
-  /** For a failure that the methods below cannot express. */
+  /** Creates an exception for a failure that the static factory methods cannot express. */
   public WorkFailedException(Failure failure) {
     super(failure.detail());
     this.failure = failure;
   }
 
-  /** The payload is invalid. Final: no other worker tries. */
+  /** The payload is invalid. The job fails without being retried. */
   public static WorkFailedException badInput(String detail) {
     return new WorkFailedException(Failure.permanent(FailureCode.INPUT_REJECTED, detail));
   }
 
-  /** The work failed and would fail at every worker. Final. */
+  /** The work failed and would fail on every worker. The job is not retried. */
   public static WorkFailedException permanent(String detail) {
     return new WorkFailedException(Failure.permanent(FailureCode.WORK_FAILED, detail));
   }
 
-  /** The work failed, but may succeed at another worker or later. */
+  /** The work failed, but may succeed on another worker or later. */
   public static WorkFailedException retryable(String detail) {
     return new WorkFailedException(Failure.transientFailure(FailureCode.WORK_FAILED, detail));
   }
 
   /**
-   * This worker cannot reach what the job needs, but another one may. This hardly lowers the
-   * worker's reputation.
+   * This worker cannot reach a resource that the job needs, but another worker might. This has
+   * little effect on the worker's reputation.
    */
   public static WorkFailedException unreachable(String detail) {
     return new WorkFailedException(Failure.transientFailure(FailureCode.UNREACHABLE, detail));
   }
 
   /**
-   * Nothing was done, because a service that all such jobs need is rate-limiting them, as with
-   * status 429. This does not use up an attempt, even for a job that may run at most once. The
-   * requester pauses these jobs for the time of {@link #after}, or a second, and then finds a pace
-   * that the service allows.
+   * The work did not start, because a service that all such jobs depend on applied a rate limit,
+   * for example with HTTP status 429. This does not use up an attempt, even for a job that may run
+   * at most once. The requester pauses these jobs for the delay set with {@link #after} (one second
+   * by default), and then adapts to the rate that the service allows.
    */
   public static WorkFailedException throttled(String detail) {
     return new WorkFailedException(Failure.transientFailure(FailureCode.THROTTLED, detail));
   }
 
-  /** Like {@link #throttled}, but only this job pauses. */
+  /** Like {@link #throttled}, but delays only this job. */
   public static WorkFailedException deferred(String detail) {
     return new WorkFailedException(Failure.transientFailure(FailureCode.DEFERRED, detail));
   }
 
-  /** The worker cannot lay out the payload, as on a full disk. This does not use up an attempt. */
+  /**
+   * The payload cannot be saved, for example because the disk is full. This does not use up an
+   * attempt.
+   */
   public static WorkFailedException unsavedPayload(IOException cause) {
     return deferred("The worker cannot save the payload: " + cause.getMessage());
   }
 
   /**
-   * Sets the minimum pause before this worker gets the job again. Other workers may try
-   * immediately. A shorter pause than the usual one has no effect.
+   * Sets the minimum delay before this worker gets the job again. Other workers may try
+   * immediately. A delay shorter than the normal backoff has no effect.
    *
-   * @param pause the length of the pause, at most a day; a longer one is shortened. With {@link
-   *     #unreachable}, a day means that no job waits for this worker
+   * @param pause the delay, capped at one day. With {@link #unreachable}, a full day means that
+   *     this worker can never run the job, so the job does not wait for it
    */
   public WorkFailedException after(Duration pause) {
     failure =

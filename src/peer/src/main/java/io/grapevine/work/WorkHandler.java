@@ -4,20 +4,21 @@ import io.grapevine.job.WorkType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A work type. To add one, implement this interface and make the class a bean. The peer then bids
- * for such jobs, and validates the payloads that are submitted to it.
+ * Runs the jobs of one work type. To add a work type, implement this interface and register the
+ * class as a bean. The peer then bids for jobs of that type, and validates their payloads on
+ * submission.
  *
- * <p>One instance serves all runs at once, so keep the state of a run in local variables. Each run
- * has a platform thread of its own: it may compute and it may block. A job may run more than once,
- * here or on another worker, unless its client asked for at-most-once.
+ * <p>One instance serves all concurrent runs, so keep per-run state in local variables. Each run
+ * has its own platform thread, so it may block or do CPU-intensive work. A job may run more than
+ * once, here or on another worker, unless its client requested at-most-once delivery.
  *
- * <p>A handler needs only {@link #type} and {@link #run}. For more, it implements either of two
- * optional interfaces:
+ * <p>A handler needs only {@link #type} and {@link #run}. It can also implement these optional
+ * interfaces:
  *
  * <ul>
- *   <li>A {@link ReadinessReporter} says in its bids whether and how well this worker can do a job
- *       now.
- *   <li>A {@link PayloadInspector} names the requirements and secrets in a payload.
+ *   <li>A {@link ReadinessReporter} reports in bids whether and how well this worker can currently
+ *       run a job.
+ *   <li>A {@link PayloadInspector} identifies the requirements and secrets in a payload.
  * </ul>
  */
 public interface WorkHandler {
@@ -41,14 +42,17 @@ public interface WorkHandler {
   }
 
   /**
-   * JSON Schema (draft 2020-12) of the result, as text. It only describes, and is never checked. A
-   * file is a string of the format {@code binary}.
+   * JSON Schema (draft 2020-12) of the result, as text. It is for documentation only, and is never
+   * enforced. A file is described as a string with the format {@code binary}.
    */
   default String resultSchema() {
     return "{}";
   }
 
-  /** Whether payloads are checked against the schema. If not, it only describes them. */
+  /**
+   * Whether payloads are checked against the schema. If not, the schema serves only as
+   * documentation.
+   */
   default boolean enforcesSchema() {
     return true;
   }
@@ -58,22 +62,23 @@ public interface WorkHandler {
     return null;
   }
 
-  /** Number of runs at once on one worker, or {@link #FOUND_BY_WORKER}. */
+  /** Maximum number of concurrent runs on one worker, or {@link #FOUND_BY_WORKER}. */
   default int concurrency() {
     return FOUND_BY_WORKER;
   }
 
   /**
-   * Whether a worker does this type without being asked. If not, it does so only if {@code
-   * grapevine.worker.work-types} names the type, and another handler of that name in this process
-   * replaces this one. The peer checks submitted payloads in either case.
+   * Whether workers run this type by default. If false, the type must be listed in {@code
+   * grapevine.worker.work-types}, and another handler for the same type in this process overrides
+   * this one. The peer validates submitted payloads in either case.
    */
   default boolean isOfferedByDefault() {
     return true;
   }
 
   /**
-   * Whether {@link #concurrency} is a mere ceiling, which the machine's slots in meters leave out.
+   * Whether {@link #concurrency} is only an upper limit rather than real capacity. If so, it is
+   * excluded from the machine's slot count in metrics.
    */
   default boolean hasNominalConcurrency() {
     return false;
@@ -85,22 +90,22 @@ public interface WorkHandler {
   }
 
   /**
-   * Whether a run may leave thread-local state behind, such as a login. Each run then gets a new
-   * thread, which costs more than a very short job does.
+   * Whether a run may leave thread-local state behind, such as a login. If so, each run gets a new
+   * thread. Starting that thread can take longer than a very short job itself.
    */
   default boolean needsNewThread() {
     return true;
   }
 
   /**
-   * Does one job, whose payload satisfies the schema. The thread is interrupted when the job is
-   * cancelled or its time is over. A handler that gives up must throw, since a normal return after
-   * the attempt's timeout is a success. An interrupt does not end a read from a {@link
-   * java.net.Socket}: use a client that handles interrupts, such as {@link
+   * Runs one job, whose payload has been validated against the schema. The thread is interrupted
+   * when the job is cancelled or times out. A handler that stops early must throw an exception,
+   * since a normal return after the attempt's timeout counts as a success. An interrupt does not
+   * end a read from a {@link java.net.Socket}: use a client that handles interrupts, such as {@link
    * java.net.http.HttpClient}, or set a time limit.
    *
-   * <p>Any exception that is not a {@link WorkFailedException} counts as a crash: the failure names
-   * its class and message, and another worker may try.
+   * <p>Any exception that is not a {@link WorkFailedException} counts as a crash: the failure
+   * includes the exception's class and message, and another worker may try.
    *
    * @throws WorkFailedException if the work cannot be done; it says whether another worker might
    *     succeed

@@ -1,7 +1,7 @@
 /**
- * The interface of work types: implement {@link io.grapevine.work.WorkHandler}. With the values in
- * {@code job}, it is all that a work type knows of its peer. The built-in work types use it like
- * any other.
+ * The API for implementing work types; start with {@link io.grapevine.work.WorkHandler}. A work
+ * type depends only on this package and the value types in {@code job}. The built-in work types use
+ * the same API.
  */
 @NullMarked
 package io.grapevine.work;

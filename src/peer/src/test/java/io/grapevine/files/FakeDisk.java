@@ -15,7 +15,7 @@ public final class FakeDisk implements Reclaimer {
   public long expiring;
 
   public FileFolder open(Path root) {
-    FileFolder folder = new FileFolder(root, true, () -> new DiskRoom(SPARED + room, 1 << 30));
+    FileFolder folder = new FileFolder(root, true, () -> new DiskSpace(SPARED + room, 1 << 30));
     folder.quota().reclaimBy(this);
     return folder;
   }

@@ -110,9 +110,9 @@ class FileFolderTest {
       Sweeps.unpinJobs(folder);
     }
     room = 0;
-    assertThatThrownBy(() -> request().allowance().requireRoom(40_000))
+    assertThatThrownBy(() -> request().allowance().requireSpace(40_000))
         .isInstanceOf(DiskFullException.class);
-    request().allowance().requireRoom(1);
+    request().allowance().requireSpace(1);
     assertThat(blobs).map(this::isCached).containsExactly(true, false, true);
 
     cache().add(files(blobs.get(2)));
@@ -131,7 +131,7 @@ class FileFolderTest {
 
     folder = start();
     room = 0;
-    request().allowance().requireRoom(1);
+    request().allowance().requireSpace(1);
 
     assertThat(blobs).map(this::isCached).containsExactly(true, true, false);
     assertThat(root.resolve("tmp")).doesNotExist();
@@ -179,7 +179,7 @@ class FileFolderTest {
   void clientGetsNoMoreOfTheDiskThanStaysFreeForTheOthers() throws IOException {
     room = 5L * PIECE;
     assertThatThrownBy(
-            () -> folder.openFor("mallory", LARGE::size).allowance().requireRoom(LARGE.size()))
+            () -> folder.openFor("mallory", LARGE::size).allowance().requireSpace(LARGE.size()))
         .isInstanceOf(DiskFullException.class);
     try (var first = folder.openFor("mallory", () -> 0);
         var second = folder.openFor("mallory", () -> 0);
@@ -189,7 +189,7 @@ class FileFolderTest {
       assertThatThrownBy(() -> write(second, LARGE)).isInstanceOf(DiskFullException.class);
       write(other, LARGE);
     }
-    folder.openFor("mallory", () -> 0).allowance().requireRoom(LARGE.size());
+    folder.openFor("mallory", () -> 0).allowance().requireSpace(LARGE.size());
   }
 
   @Test
@@ -200,7 +200,7 @@ class FileFolderTest {
     Files.write(file, new byte[2 * PIECE]);
     assertThatIOException()
         .isThrownBy(() -> request().add(value))
-        .withMessageContaining(file + " has changed");
+        .withMessageContaining(file + " changed while");
   }
 
   @Test
@@ -211,7 +211,7 @@ class FileFolderTest {
 
     assertThatIOException()
         .isThrownBy(() -> request().add(value))
-        .withMessageContaining(file + " has changed");
+        .withMessageContaining(file + " changed while");
   }
 
   /** The files of procfs have more bytes than their size says, like a file that is growing. */
@@ -234,11 +234,11 @@ class FileFolderTest {
   }
 
   private FileFolder start() {
-    return new FileFolder(root, true, () -> new DiskRoom((128L << 20) + room, 1 << 30));
+    return new FileFolder(root, true, () -> new DiskSpace((128L << 20) + room, 1 << 30));
   }
 
   private FileFolder.Scope request() {
-    return folder.open(DiskRoom::forNewJobs);
+    return folder.open(DiskSpace::forNewJobs);
   }
 
   private FileFolder.Scope cache() {

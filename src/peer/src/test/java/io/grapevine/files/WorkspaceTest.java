@@ -45,7 +45,7 @@ class WorkspaceTest {
 
   WorkspaceTest(@TempDir Path root) {
     this.root = root;
-    this.folder = new FileFolder(root, false, () -> new DiskRoom((128L << 20) + room, 1 << 30));
+    this.folder = new FileFolder(root, false, () -> new DiskSpace((128L << 20) + room, 1 << 30));
     this.workspace = new Workspace(scope(1));
   }
 
@@ -99,7 +99,7 @@ class WorkspaceTest {
     assertThat(root.resolve("cache", "spares")).isNotEmptyDirectory();
 
     room = 0;
-    folder.open(DiskRoom::forNewJobs).allowance().requireRoom(LARGE.size());
+    folder.open(DiskSpace::forNewJobs).allowance().requireSpace(LARGE.size());
 
     assertThat(root.resolve("cache", "spares")).isEmptyDirectory();
     assertThat(scope(1).exists(older.digest(), older.size())).isTrue();
@@ -196,7 +196,7 @@ class WorkspaceTest {
 
     assertThatIOException()
         .isThrownBy(() -> workspace.collect(result))
-        .withMessageContaining(output + " has changed");
+        .withMessageContaining(output + " changed while");
   }
 
   @Test

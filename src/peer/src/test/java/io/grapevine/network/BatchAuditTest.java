@@ -217,7 +217,8 @@ class BatchAuditTest {
     assertThat(job.status()).isEqualTo(JobStatus.EXPIRED);
     Map<Integer, String> lines = client.results(batch);
     assertThat(lines).hasSize(400);
-    assertThat(lines.values()).anyMatch(line -> line.contains("timeout has passed"));
+    assertThat(lines.values())
+        .anyMatch(line -> line.contains("timed out before its children finished"));
     assertThat(Duration.between(job.submittedAt(), job.finishedAt()))
         .isLessThan(Duration.ofSeconds(6));
   }

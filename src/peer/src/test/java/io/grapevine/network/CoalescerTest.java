@@ -81,7 +81,7 @@ class CoalescerTest {
     coalescer.add(0);
     assertThat(sent.poll(10, TimeUnit.SECONDS)).containsExactly(0);
     coalescer.add(1);
-    coalescer.hurry();
+    coalescer.disableDelay();
     assertThat(sent.poll(10, TimeUnit.SECONDS)).containsExactly(1);
   }
 

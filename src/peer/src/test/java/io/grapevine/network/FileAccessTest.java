@@ -96,7 +96,7 @@ class FileAccessTest {
     }
 
     assertThatThrownBy(() -> fixture.result(ATTEMPT))
-        .hasMessageContainingAll("InvalidResultReceived", "not the one that was announced");
+        .hasMessageContainingAll("InvalidResultReceived", "does not match its announced digest");
     assertThat(SECRET.from(fixture.folder.of(job(2))).bytes().array())
         .isEqualTo(SECRET.bytes().array());
   }
@@ -137,7 +137,7 @@ class FileAccessTest {
   @Test
   void resultThatIsLargerThanTheDiskWaitsAtItsWorker() throws Exception {
     fixture.deliver(stream, award, files(new Blob(Bytes.absent(1L << 45), SECRET.digest())));
-    assertThatThrownBy(() -> fixture.result(ATTEMPT)).hasMessageContaining("hasRoom=false");
+    assertThatThrownBy(() -> fixture.result(ATTEMPT)).hasMessageContaining("hasSpace=false");
     assertThat(stream.read()).isEqualTo(new WorkMessage.Reset());
   }
 }

@@ -113,7 +113,7 @@ class HostileWorkerTest {
     assertThat(events.schedulerEvents.remove()).isInstanceOf(SchedulerEvent.BidReceived.class);
     assertThat(events.schedulerEvents)
         .hasSize(2)
-        .allMatch(it -> it.toString().contains("not invited for this type"));
+        .allMatch(it -> it.toString().contains("invitation does not include this work type"));
   }
 
   @Test
@@ -178,13 +178,13 @@ class HostileWorkerTest {
   void childOrLastStepOfAnotherTypeFailsTheAttempt(boolean isLast) throws Exception {
     membership.setTypes(hostile.id(), List.of(ScriptedRunner.ECHO), true);
     String list = "{\"type\":\"echo\"}\n{\"type\":\"deploy\",\"last\":" + isLast + "}\n";
-    assertListIsRefused(list, "not invited for the type deploy");
+    assertListIsRefused(list, "invitation does not include the work type deploy");
   }
 
   @Test
   void childOfItsOwnTypeFailsTheAttemptWithoutTheRightToChildren() throws Exception {
     membership.setTypes(hostile.id(), List.of(ScriptedRunner.ECHO), false);
-    assertListIsRefused("{\"type\":\"echo\"}\n", "not invited to return children");
+    assertListIsRefused("{\"type\":\"echo\"}\n", "invitation does not allow it to return children");
   }
 
   @Test
@@ -192,7 +192,9 @@ class HostileWorkerTest {
     try (var requester = new OutgoingFixture(hostile, context.config())) {
       requester.award(OutgoingFixture.attempt(1));
 
-      assertThat(requester.events.nextOfAttempt()).asString().contains("not invited for this type");
+      assertThat(requester.events.nextOfAttempt())
+          .asString()
+          .contains("invitation does not include this work type");
     }
   }
 

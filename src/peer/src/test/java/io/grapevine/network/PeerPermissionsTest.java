@@ -20,13 +20,13 @@ class PeerPermissionsTest {
     try (PeerPermissions permissions =
         new PeerPermissions(KeyPair.fromSeed(new byte[32]).peerId(), Networks.OPEN, () -> leases)) {
       assertThat(permissions.mayDo(peer, type)).isTrue();
-      assertThat(permissions.objectionToChildrenOf(peer)).isEmpty();
+      assertThat(permissions.childrenDenialReason(peer)).isEmpty();
 
       leases.clear();
 
       await().atMost(Duration.ofMinutes(1)).until(() -> permissions.isRestricted(peer));
       assertThat(permissions.mayDo(peer, type)).isFalse();
-      assertThat(permissions.objectionToChildrenOf(peer).orElse("")).contains("no lease");
+      assertThat(permissions.childrenDenialReason(peer).orElse("")).contains("no lease");
     }
   }
 }

@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.store.InMemoryJobStore;
-import io.grapevine.files.DiskRoom;
+import io.grapevine.files.DiskSpace;
 import io.grapevine.files.FileFolder;
 import io.grapevine.job.Contact;
 import io.grapevine.job.Content;
@@ -41,14 +41,14 @@ import org.junit.jupiter.api.io.TempDir;
 /** Real peers on loopback whose disks are full for a while. */
 @Tag("slow")
 class SickPeersTest {
-  private static final DiskRoom FULL = new DiskRoom(0, 1 << 30);
+  private static final DiskSpace FULL = new DiskSpace(0, 1 << 30);
   private static final String REASON = "the disk of this worker is full";
 
   private final InMemoryJobStore store = new InMemoryJobStore();
   private final List<Integer> runs = new CopyOnWriteArrayList<>();
   private final TestPeer requester;
   private final TestPeer worker;
-  private volatile DiskRoom workerDisk = DiskRoom.UNKNOWN;
+  private volatile DiskSpace workerDisk = DiskSpace.UNKNOWN;
   private volatile boolean defersOnce;
 
   SickPeersTest(@TempDir Path folder) throws IOException {
@@ -88,7 +88,7 @@ class SickPeersTest {
             () -> assertThat(requester.coordination.waitReason(id).toString()).contains(REASON));
     assertThat(runs).isEmpty();
 
-    workerDisk = DiskRoom.UNKNOWN;
+    workerDisk = DiskSpace.UNKNOWN;
 
     assertThat(requester.finished(id).status()).isEqualTo(JobStatus.SUCCEEDED);
     assertThat(runs).containsExactly(1);
@@ -108,7 +108,7 @@ class SickPeersTest {
     await().until(() -> !worker.coordination.obstacles().isEmpty());
     JobId id = submit();
     store.room = FULL;
-    workerDisk = DiskRoom.UNKNOWN;
+    workerDisk = DiskSpace.UNKNOWN;
     await()
         .atMost(Duration.ofSeconds(30))
         .untilAsserted(
@@ -121,7 +121,7 @@ class SickPeersTest {
                             .map(JobEvent.ContactChanged::contact))
                     .contains(Contact.RESULT_WAITING));
 
-    store.room = DiskRoom.UNKNOWN;
+    store.room = DiskSpace.UNKNOWN;
 
     assertThat(requester.finished(id).status()).isEqualTo(JobStatus.SUCCEEDED);
     assertThat(runs).containsExactly(1);

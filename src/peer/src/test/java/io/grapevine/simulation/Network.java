@@ -119,7 +119,7 @@ final class Network {
         stream.requester,
         () -> {
           if (event instanceof AttemptEvent.ResultReceived
-              && !stream.requester.peer.hasRoomForResults()) {
+              && !stream.requester.peer.hasSpaceForResults()) {
             leaveResultAtWorker(stream);
           } else {
             stream.requester.peer.tellAttempt(event);

@@ -522,7 +522,7 @@ final class Safety {
           // The same code ends a job whose pause after a failure or a rate limit would outlast its
           // timeout.
           case ATTEMPTS_EXHAUSTED ->
-              !failure.detail().contains("The next retry may begin")
+              !failure.detail().contains("The next retry cannot start")
                   ? job.spec().maxAttempts()
                   : job.attempts().stream().anyMatch(one -> one.detail().equals("slow down"))
                       ? 0

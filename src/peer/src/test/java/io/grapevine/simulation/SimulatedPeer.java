@@ -189,7 +189,7 @@ final class SimulatedPeer {
     fullUntil = world.now().plus(time);
   }
 
-  boolean hasRoomForResults() {
+  boolean hasSpaceForResults() {
     return !world.now().isBefore(fullUntil);
   }
 

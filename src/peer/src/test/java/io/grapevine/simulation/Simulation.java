@@ -642,7 +642,7 @@ final class Simulation {
       store.takeOver(peer);
     }
     if (world.chance(world.faults().crash() / 30)) {
-      peer.requester().handle(new SchedulerEvent.StoodStill(world.between(2_000, 4_000)));
+      peer.requester().handle(new SchedulerEvent.ProcessStalled(world.between(2_000, 4_000)));
     }
     if (peer.isAlive() && world.chance(world.faults().crash() / 30)) {
       drain(peer);

@@ -8,7 +8,7 @@ import java.util.concurrent.Callable;
 
 /**
  * The files that hold what a release has stored or sent, and that every later build must read.
- * {@code docs/explanation/upgrades.md} says when to record them.
+ * {@code docs/develop/compatibility.md} says when to record them.
  */
 public final class Fixtures {
   private Fixtures() {}

@@ -2,7 +2,7 @@ package io.grapevine.testing;
 
 import io.grapevine.coordination.queue.Queues;
 import io.grapevine.coordination.store.JobStore;
-import io.grapevine.files.DiskRoom;
+import io.grapevine.files.DiskSpace;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.WorkType;
@@ -30,8 +30,8 @@ public interface StubJobStore extends JobStore, StubJobReader {
   }
 
   @Override
-  default DiskRoom room() {
-    return DiskRoom.UNKNOWN;
+  default DiskSpace diskSpace() {
+    return DiskSpace.UNKNOWN;
   }
 
   @Override

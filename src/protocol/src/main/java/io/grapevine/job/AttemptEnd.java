@@ -1,6 +1,6 @@
 package io.grapevine.job;
 
-/** Why an attempt is over. */
+/** The reason why an attempt ended. */
 public enum AttemptEnd {
   /** The worker delivered a result. */
   SUCCEEDED,
@@ -8,21 +8,23 @@ public enum AttemptEnd {
   DIAL_FAILED,
   /** The worker declined the award. */
   DECLINED,
-  /** The connection broke before the result came. */
+  /** The connection was lost before the result arrived. */
   CONNECTION_LOST,
-  /** The worker fell silent for longer than its lease. */
+  /** The worker sent no heartbeat before its lease expired. */
   HEARTBEATS_MISSED,
   /** The handler failed. */
   WORK_FAILED,
-  /** What the worker delivered does not match its own receipt. */
+  /** The delivered result does not match the worker's receipt. */
   INVALID_RESULT,
   /** The attempt exceeded the job's {@code attemptTimeout}. */
   TIMED_OUT,
-  /** The worker is about to stop or has no room, and gave the job back after it had begun. */
+  /**
+   * The worker returned the job after starting it, because of a shutdown or a lack of disk space.
+   */
   HANDED_BACK,
   /** The worker returned the job unstarted, because it is shutting down or hit a rate limit. */
   NOT_BEGUN,
-  /** The client cancelled the job, or another attempt delivered first. */
+  /** The client cancelled the job, or another attempt delivered a result first. */
   CANCELLED,
   /** The job's deadline passed. */
   EXPIRED;
@@ -33,10 +35,10 @@ public enum AttemptEnd {
   }
 
   /**
-   * Whether the handler has certainly not run. A failed dial does not prove that, because a small
-   * payload goes with its award.
+   * Whether the handler definitely did not run. A failed dial does not prove this, because a small
+   * payload is sent together with its award.
    *
-   * @param hasStart whether the history has a start of the attempt
+   * @param hasStart whether the job's history records a start for the attempt
    */
   public boolean rulesOutStart(boolean hasStart) {
     return this == NOT_BEGUN || (this == DECLINED && !hasStart);

@@ -11,7 +11,7 @@ public record AttemptId(JobId job, int number) {
    */
   public AttemptId {
     if (number < 1) {
-      throw new IllegalArgumentException("attempts count from 1");
+      throw new IllegalArgumentException("attempt number must be at least 1");
     }
   }
 

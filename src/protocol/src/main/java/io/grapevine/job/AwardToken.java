@@ -3,12 +3,13 @@ package io.grapevine.job;
 import java.util.random.RandomGenerator;
 
 /**
- * The secret of one award, 128 random bits. Only the worker and the requester's store have it, so a
- * peer that presents it has access to that store. No API, log or gossip may show it.
+ * The secret token of an award, consisting of 128 random bits. Only the worker and the requester's
+ * store have it, so presenting it proves access to that store. It must never appear in an API
+ * response, log or gossip message.
  */
 public record AwardToken(long high, long low) {
 
-  /** Draws a token from a generator that must be cryptographically strong. */
+  /** Generates a random token. The generator must be cryptographically strong. */
   public static AwardToken draw(RandomGenerator random) {
     return new AwardToken(random.nextLong(), random.nextLong());
   }

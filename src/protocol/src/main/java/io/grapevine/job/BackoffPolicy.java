@@ -7,9 +7,9 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The delays that a client wants between the attempts of its job: exponential backoff with jitter.
- * For example, with 30 seconds and 6 hours the delays are about 30 s, 1 min, 2 min, and so on,
- * until they reach 6 hours.
+ * A client's policy for the delays between a job's attempts: exponential backoff with jitter. For
+ * example, with 30 seconds and 6 hours the delays are about 30 s, 1 min, 2 min, and so on, until
+ * they reach 6 hours.
  *
  * @param initial the delay after the first attempt
  * @param max the longest delay
@@ -18,7 +18,7 @@ public record BackoffPolicy(Duration initial, Duration max) {
   /** The maximum delay if the client does not specify one. */
   public static final Duration MAX_DEFAULT = Duration.ofHours(6);
 
-  /** Jitter lengthens a delay by at most this many thousandths. */
+  /** Maximum jitter that is added to a delay, in thousandths of that delay. */
   private static final int MAX_JITTER = 100;
 
   /**
@@ -26,13 +26,14 @@ public record BackoffPolicy(Duration initial, Duration max) {
    */
   public BackoffPolicy {
     if (!initial.isPositive() || initial.compareTo(max) > 0) {
-      throw new IllegalArgumentException("initial must be positive, and no longer than max");
+      throw new IllegalArgumentException("initial must be positive and must not exceed max");
     }
   }
 
   /**
-   * The delay after an attempt. The jitter keeps jobs that failed together from returning together.
-   * It is derived from the id, so a restarted requester arrives at the same delay.
+   * Returns the delay after an attempt. Jitter prevents jobs that failed together from being
+   * retried together. The jitter is derived from the job id, so a restarted requester computes the
+   * same delay.
    *
    * @param attempts the number of attempts so far, at least 1
    */
@@ -45,7 +46,10 @@ public record BackoffPolicy(Duration initial, Duration max) {
     return Comparables.min(delay.plus(delay.dividedBy(1_000).multipliedBy(jitter)), max);
   }
 
-  /** Without a maximum, the pauses grow to {@link #MAX_DEFAULT}, unless the first is longer. */
+  /**
+   * Creates a policy. If {@code max} is null, it defaults to {@link #MAX_DEFAULT} or {@code
+   * initial}, whichever is longer.
+   */
   public static BackoffPolicy of(Duration initial, @Nullable Duration max) {
     return new BackoffPolicy(
         initial, requireNonNullElse(max, Comparables.max(initial, MAX_DEFAULT)));

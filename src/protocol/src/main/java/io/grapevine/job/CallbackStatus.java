@@ -6,11 +6,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The delivery state of a job's callback (webhook).
  *
- * @param attempts the number of requests that were begun, including one that is under way
- * @param lastAttemptAt when the latest attempt began; null before the first
- * @param lastError why the latest finished attempt failed, for people; absent if none did or the
- *     callback is delivered
- * @param nextAttemptAt when the next attempt is due; present exactly if the job has ended and the
+ * @param attempts the number of requests started so far, including one in progress
+ * @param lastAttemptAt when the latest attempt started; null before the first attempt
+ * @param lastError a human-readable reason why the latest finished attempt failed; null if none has
+ *     failed or the callback was delivered
+ * @param nextAttemptAt when the next attempt is due; non-null only while the job has ended and the
  *     callback is pending
  */
 public record CallbackStatus(
@@ -27,19 +27,19 @@ public record CallbackStatus(
   /** The states of a callback. The last two are final. */
   public enum State {
     PENDING,
-    /** The receiver has answered with a status of 2xx. */
+    /** The receiver responded with a 2xx status. */
     DELIVERED,
-    /** The attempts are used up, or the receiver has answered with 410. */
+    /** All attempts failed, or the receiver responded with 410 (Gone). */
     GIVEN_UP
   }
 
-  /** The status of a callback that has had no attempt, and is due at this time. */
+  /** Returns the status of a callback whose first attempt is due at the given time. */
   public static CallbackStatus dueAt(Instant time) {
     return new CallbackStatus(State.PENDING, 0, null, null, time);
   }
 
   /**
-   * Begins an attempt.
+   * Returns the status after a new attempt has started.
    *
    * @param retryAt when the next attempt is due if no result is recorded, as after a crash
    */
@@ -47,17 +47,17 @@ public record CallbackStatus(
     return new CallbackStatus(State.PENDING, attempts + 1, now, lastError, retryAt);
   }
 
-  /** The latest attempt has succeeded. */
+  /** Returns the status after the latest attempt has succeeded. */
   public CallbackStatus delivered() {
     return new CallbackStatus(State.DELIVERED, attempts, lastAttemptAt, null, null);
   }
 
-  /** The latest attempt has failed, and another one follows. */
+  /** Returns the status after a failed attempt that will be retried. */
   public CallbackStatus failed(String error, Instant retryAt) {
     return new CallbackStatus(State.PENDING, attempts, lastAttemptAt, error, retryAt);
   }
 
-  /** The latest attempt has failed, and was the last. */
+  /** Returns the status after the final attempt has failed. */
   public CallbackStatus givenUp(String error) {
     return new CallbackStatus(State.GIVEN_UP, attempts, lastAttemptAt, error, null);
   }

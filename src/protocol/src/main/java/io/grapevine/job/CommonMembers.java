@@ -3,10 +3,10 @@ package io.grapevine.job;
 import java.util.Arrays;
 
 /**
- * The JSON members that all items of a batch share, which are its first line. For example, the
- * lines {@code {"a":1}}, {@code {"b":2}} and {@code {}} are the two items {@code {"a":1,"b":2}} and
- * {@code {"a":1}}. Lines that are not JSON objects produce invalid JSON, which is rejected when the
- * items are validated.
+ * Handles the JSON members that all items of a batch have in common, which are given in the batch's
+ * first line. For example, the lines {@code {"a":1}}, {@code {"b":2}} and {@code {}} expand to the
+ * two items {@code {"a":1,"b":2}} and {@code {"a":1}}. Lines that are not JSON objects produce
+ * invalid JSON, which is rejected when the items are validated.
  */
 public final class CommonMembers {
   /**

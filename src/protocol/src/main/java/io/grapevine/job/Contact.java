@@ -1,13 +1,16 @@
 package io.grapevine.job;
 
-/** How a requester stands with the worker of an open attempt. */
+/** The state of a requester's contact with the worker of an open attempt. */
 public enum Contact {
-  /** The worker was heard lately. */
+  /** A message from the worker was received recently. */
   HEARD,
-  /** The worker has not been heard for a while, and the job still waits for it. */
+  /**
+   * No message from the worker has been received for a while, but the job is still waiting for that
+   * worker.
+   */
   SILENT,
-  /** The worker has been silent for so long that any other one may have the job. */
+  /** The worker has been silent for too long, so the job may be reassigned to another worker. */
   LOST,
-  /** The worker has finished, and keeps the result until the requester's disk has room for it. */
+  /** The worker has finished, and retains the result until the requester has enough disk space. */
   RESULT_WAITING
 }

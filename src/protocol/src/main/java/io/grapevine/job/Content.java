@@ -9,11 +9,11 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A payload or a result: a body, and a list of files. The body of a value with files is JSON that
- * has null in their places. {@code docs/develop/files.md} has the design.
+ * A payload or a result: a body, and a list of files. If there are files, the body is JSON with a
+ * null placeholder for each file. See {@code docs/develop/files.md} for the design.
  *
- * <p>A value that is one file has no body. Its media type, bytes and digest are those of the file,
- * so most readers need not tell it from a raw body.
+ * <p>A value that consists of a single file has no body. It uses the file's media type, bytes and
+ * digest, so most callers can treat it like a raw body.
  *
  * @param mediaType the media type, as in RFC 9110 section 8.3, at most 255 characters
  * @param digest the digest of the bytes alone; see {@link #fingerprint}
@@ -22,17 +22,18 @@ public record Content(String mediaType, Bytes bytes, Digest digest, FileList fil
   /** Media type of JSON. */
   public static final String JSON = "application/json";
 
-  /** Media type of any bytes. */
+  /** Media type of arbitrary binary data. */
   public static final String BINARY = "application/octet-stream";
 
   /**
-   * Media type of an HTML form's fields, as an object of texts and files. A repeated field is an
-   * array.
+   * Media type of an HTML form's fields, encoded as a JSON object of strings and files. A repeated
+   * field is an array.
    */
   public static final String FIELDS = "application/vnd.grapevine.fields+json";
 
   /**
-   * Ends the media type of a payload that is the result of another job. So a retry keeps that fact.
+   * Media type suffix that marks a payload as the result of another job. Because the marker is part
+   * of the media type, it survives a retry.
    */
   public static final String PIPED = ";piped=true";
 
@@ -43,28 +44,28 @@ public record Content(String mediaType, Bytes bytes, Digest digest, FileList fil
    */
   public Content {
     if (mediaType.isBlank() || mediaType.length() > MAX_MEDIA_TYPE_LENGTH) {
-      throw new IllegalArgumentException("a media type has 1 to 255 characters");
+      throw new IllegalArgumentException("a media type must have 1 to 255 characters");
     }
   }
 
-  /** A content without files. */
+  /** Creates content without files. */
   public Content(String mediaType, Bytes bytes, Digest digest) {
     this(mediaType, bytes, digest, FileList.EMPTY);
   }
 
-  /** Digests the bytes, which the caller must not change any more. */
+  /** Creates content and computes its digest. The caller must not modify the array afterwards. */
   public static Content of(String mediaType, byte[] bytes) {
     return new Content(mediaType, Bytes.wrap(bytes), Digest.of(bytes));
   }
 
-  /** A content without files. */
+  /** Creates content without files. */
   public static Content of(String mediaType, Blob body) {
     return of(mediaType, body, FileList.EMPTY);
   }
 
   /**
-   * A content with files. If they are a lone file, it has the media type and the bytes of that
-   * file.
+   * Creates content with files. If the value is a single file, the content uses that file's media
+   * type and bytes.
    */
   public static Content of(String mediaType, Blob body, FileList files) {
     if (!files.isLone()) {
@@ -79,46 +80,56 @@ public record Content(String mediaType, Bytes bytes, Digest digest, FileList fil
         files);
   }
 
-  /** A value that is one file. */
+  /** Creates content that consists of a single file. */
   public static Content ofFile(String name, String mediaType, Blob blob) {
     return of(BINARY, Blob.EMPTY, FileList.of(List.of(new FileEntry("", name, mediaType, blob))));
   }
 
-  /** Appends {@link #PIPED} to a media type, or to that of any bytes if it is too long. */
+  /**
+   * Appends {@link #PIPED} to a media type. Falls back to {@link #BINARY} as the base type if the
+   * result would be too long.
+   */
   public static String piped(String mediaType) {
     return (mediaType.length() + PIPED.length() > MAX_MEDIA_TYPE_LENGTH ? BINARY : mediaType)
         + PIPED;
   }
 
-  /** Returns a stand-in with other bytes and without files. The digest is not recomputed. */
+  /**
+   * Returns a stand-in for this content, with the given bytes and no files. It keeps the original
+   * media type and digest.
+   */
   public Content from(Bytes copy) {
     return new Content(mediaType, copy, digest);
   }
 
-  /** The same content, whose {@link #blobs} are read from another source. */
+  /** Returns a copy that reads its {@link #blobs} from the given source. */
   public Content withBlobsIn(Blob.Source source) {
     return hasBlobs()
         ? new PackedContent(PackedContent.pack(this)).unpack(mediaType, source)
         : this;
   }
 
-  /** The body, which is empty for a lone file. */
+  /** Returns the body, which is empty if the value is a single file. */
   public Blob body() {
     return files.isLone() ? Blob.EMPTY : new Blob(bytes, digest);
   }
 
-  /** The name of a value that is one file. */
+  /** Returns the file name if the value is a single file. */
   public Optional<String> fileName() {
     return files.isLone() ? files.stream().findFirst().map(FileEntry::name) : Optional.empty();
   }
 
-  /** Whether it has files and a body too, so that {@link #bytes} is not all of it. */
+  /**
+   * Whether the content has both a body and files, in which case {@link #bytes} covers only the
+   * body.
+   */
   public boolean isComposite() {
     return !files.isEmpty() && !files.isLone();
   }
 
   /**
-   * The SHA-256 of the digests of body and list, or just the body's digest if there are no files.
+   * Returns the SHA-256 of the body's digest followed by the file list's digest, or just the body's
+   * digest if there are no files.
    */
   public Digest fingerprint() {
     if (files.isEmpty()) {
@@ -129,24 +140,28 @@ public record Content(String mediaType, Bytes bytes, Digest digest, FileList fil
     return Digest.ofDigest(both.digest(files.text().digest().toBytes()));
   }
 
-  /** Whether any of it is kept outside its row. */
+  /** Whether any part of the content is stored outside its database row. */
   public boolean hasBlobs() {
     return !files.isEmpty() || bytes.isLarge();
   }
 
   /**
-   * What is kept outside its row: a large list, a large body, and each file. A blob may come twice.
+   * Returns the parts that are stored outside the database row: a large file list, a large body,
+   * and every file. The stream may contain duplicates.
    */
   public Stream<Blob> blobs() {
     return Stream.concat(largeParts(), files.stream().map(FileEntry::blob));
   }
 
-  /** Those of the list and the body that are too large for a row. */
+  /** Returns the file list and the body, each only if it is too large for a database row. */
   public Stream<Blob> largeParts() {
     return Stream.of(files.text(), body()).filter(part -> part.bytes().isLarge());
   }
 
-  /** The bytes of the list and the body, as far as they are kept in a row and on the heap. */
+  /**
+   * Returns the number of bytes of the file list and the body that are stored inline, in the
+   * database row and on the heap.
+   */
   public long inlineSize() {
     return inlineSize(files.text()) + inlineSize(body());
   }
@@ -155,12 +170,12 @@ public record Content(String mediaType, Bytes bytes, Digest digest, FileList fil
     return part.bytes().isLarge() ? 0 : part.size();
   }
 
-  /** Whether a read has found any of it damaged or missing. Never blocks. */
+  /** Whether an earlier read found part of the content damaged or missing. Never blocks. */
   public boolean isDamaged() {
     return bytes.isDamaged() || files.isDamaged();
   }
 
-  /** The bytes of the body and of all files. */
+  /** Returns the total size of the body and all files, in bytes. */
   public long size() {
     return files.isLone() ? bytes.size() : bytes.size() + files.size();
   }
@@ -169,7 +184,10 @@ public record Content(String mediaType, Bytes bytes, Digest digest, FileList fil
     return isJson(mediaType);
   }
 
-  /** Whether a media type means JSON, also with parameters or a structured suffix (RFC 6839). */
+  /**
+   * Whether the media type denotes JSON, allowing for parameters and the {@code +json} suffix (RFC
+   * 6839).
+   */
   public static boolean isJson(String mediaType) {
     String essence = mediaType.split(";", 2)[0].trim();
     return essence.equals(JSON) || essence.endsWith("+json");

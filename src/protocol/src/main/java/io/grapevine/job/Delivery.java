@@ -1,6 +1,6 @@
 package io.grapevine.job;
 
-/** How often a job may run. */
+/** The delivery guarantee of a job, which determines whether it may run more than once. */
 public enum Delivery {
   /** After a temporary failure, another worker gets the job, so it may run more than once. */
   AT_LEAST_ONCE,

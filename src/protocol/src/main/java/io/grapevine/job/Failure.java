@@ -9,14 +9,15 @@ import org.jspecify.annotations.Nullable;
  * Why a job or an attempt did not succeed.
  *
  * @param code the machine-readable cause
- * @param detail a message for people: what happened and what to do; at most 2 000 characters
+ * @param detail a human-readable message that says what happened and what to do; at most 2 000
+ *     characters
  * @param retryable whether the same request may succeed later, or at another worker
- * @param retryAfter the delay that the failed worker asks for, from 1 ms to a day; absent if it
- *     asks for none
- * @param stackTrace the stack trace of the handler, or null unless the handler wants its requester
- *     to store it
- * @param schema the worker's {@linkplain #SCHEMA_ATTRIBUTE version of the schema} if the handler
- *     has not run because the payload does not fit it, otherwise null; at most 64 characters
+ * @param retryAfter the retry delay that the worker requested, from 1 ms to one day; null if it
+ *     requested none
+ * @param stackTrace the handler's stack trace, if the handler provided one for the requester to
+ *     store; otherwise null
+ * @param schema the worker's {@linkplain #SCHEMA_ATTRIBUTE schema version} if the handler did not
+ *     run because the payload does not match the schema, otherwise null; at most 64 characters
  */
 public record Failure(
     FailureCode code,
@@ -26,8 +27,8 @@ public record Failure(
     @Nullable String stackTrace,
     @Nullable String schema) {
   /**
-   * The attribute by which a bid names the version of the schema that its worker checks payloads
-   * against.
+   * Name of the bid attribute that holds the version of the schema against which the worker
+   * validates payloads.
    */
   public static final String SCHEMA_ATTRIBUTE = "payload-schema";
 
@@ -39,11 +40,12 @@ public record Failure(
   /** The maximum length of the detail, in characters. */
   public static final int MAX_DETAIL_LENGTH = 2_000;
 
-  /** Longest {@code retryAfter}. */
+  /** The maximum value of {@code retryAfter}. */
   public static final Duration MAX_RETRY_AFTER = Duration.ofDays(1);
 
   /**
-   * Shortens the detail and {@code retryAfter} to their limits, and makes the detail well formed.
+   * Truncates the detail, clamps {@code retryAfter} to its range, and replaces invalid characters
+   * in the detail.
    */
   public Failure {
     detail = WellFormedText.shortened(detail, MAX_DETAIL_LENGTH);
@@ -74,8 +76,8 @@ public record Failure(
   }
 
   /**
-   * Keeps both ends of a long trace, because Java has the error at the top and Python at the
-   * bottom.
+   * Removes the middle of a long stack trace. Both ends are retained, because Java prints the error
+   * at the top and Python at the bottom.
    */
   private static String withoutMiddle(String trace) {
     String gap = "\n...\n";
@@ -85,27 +87,33 @@ public record Failure(
         : trace.substring(0, half) + gap + trace.substring(trace.length() - half);
   }
 
-  /** The same failure with a stack trace. */
+  /** Returns a copy with the given stack trace. */
   public Failure with(String trace) {
     return new Failure(code, detail, retryable, retryAfter, trace, schema);
   }
 
-  /** The same failure with another code. */
+  /** Returns a copy with the given code. */
   public Failure with(FailureCode other) {
     return new Failure(other, detail, retryable, retryAfter, stackTrace, schema);
   }
 
-  /** Whether this worker will never reach what the job needs, so that only others may try. */
+  /**
+   * Whether the worker can never reach a resource that the job needs, so that only other workers
+   * may retry the job.
+   */
   public boolean rulesOutWorker() {
     return code == FailureCode.UNREACHABLE && MAX_RETRY_AFTER.equals(retryAfter);
   }
 
-  /** A failure that would repeat at every worker with this version of the schema. */
+  /**
+   * Creates a schema mismatch failure, which would recur on every worker with the same schema
+   * version.
+   */
   public static Failure mismatch(String schema, String detail) {
     return new Failure(FailureCode.INPUT_REJECTED, detail, false, null, null, schema);
   }
 
-  /** The failure of an attempt that has exceeded this {@code attemptTimeout}. */
+  /** Creates the failure for an attempt that exceeded the given {@code attemptTimeout}. */
   public static Failure timedOut(Duration limit) {
     return transientFailure(
         FailureCode.DEADLINE_EXCEEDED,
@@ -113,12 +121,12 @@ public record Failure(
             .formatted(limit.toString().substring(2).toLowerCase(Locale.ROOT)));
   }
 
-  /** A failure that would repeat at every worker. */
+  /** Creates a non-retryable failure, which would recur on every worker. */
   public static Failure permanent(FailureCode code, String detail) {
     return new Failure(code, detail, false);
   }
 
-  /** A failure that may not repeat later, or at another worker. */
+  /** Creates a retryable failure: the job may succeed later or on another worker. */
   public static Failure transientFailure(FailureCode code, String detail) {
     return new Failure(code, detail, true);
   }

@@ -2,9 +2,9 @@ package io.grapevine.job;
 
 /** The machine-readable cause of a failure. */
 public enum FailureCode {
-  /** No peer that knows the work type could be reached, or none answered. */
+  /** No peer that supports the work type could be reached, or none responded. */
   NO_WORKERS,
-  /** Every worker that answered refused. */
+  /** All workers that responded refused the job. */
   ALL_REFUSED,
   /** All allowed attempts are used up. */
   ATTEMPTS_EXHAUSTED,
@@ -12,23 +12,30 @@ public enum FailureCode {
   DEADLINE_EXCEEDED,
   /** The client cancelled the job. */
   CANCELLED,
-  /** The handler rejected the input. If the failure is retryable, another release may accept it. */
+  /**
+   * The handler rejected the input. If the failure is retryable, another version of the handler may
+   * accept the input.
+   */
   INPUT_REJECTED,
   /** The handler failed. */
   WORK_FAILED,
-  /** The worker could not reach a name, host or network that the job needs. Another worker may. */
+  /**
+   * The worker could not resolve or reach a host or network that the job needs. Another worker may
+   * succeed.
+   */
   UNREACHABLE,
   /**
-   * The worker or its endpoint was lost after it may have started. That ends a job which must not
-   * run twice.
+   * The worker or its endpoint was lost after the job may have started. This fails a job that must
+   * not run twice.
    */
   POSSIBLY_STARTED,
-  /** The worker is about to stop and gave the job back unfinished. */
+  /** The worker is shutting down and returned the job unfinished. */
   WORKER_STOPPING,
-  /** A defect of Grapevine, or damage in its store. */
+  /** A bug in Grapevine, or corrupt data in its store. */
   INTERNAL,
   /**
-   * The work did not start because of a rate limit on all jobs of this kind. No attempt is used up.
+   * The work did not start because of a rate limit on all jobs with the same work type and
+   * requirements. No attempt is used up.
    */
   THROTTLED,
   /** Like {@link #THROTTLED}, but the limit applies only to this job. */
@@ -43,7 +50,7 @@ public enum FailureCode {
   /** The requester could not read the payload from its store or bucket. No attempt is used up. */
   PAYLOAD_UNREADABLE;
 
-  /** Whether a limit kept the work from starting, so that the job only has to wait. */
+  /** Whether a limit prevented the work from starting, in which case the job only has to wait. */
   public boolean isLimit() {
     return this == THROTTLED || this == DEFERRED || this == DEFERRED_FOR_SPACE;
   }

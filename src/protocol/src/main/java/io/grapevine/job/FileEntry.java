@@ -8,16 +8,16 @@ import java.util.regex.Pattern;
 /**
  * One file of a payload or result.
  *
- * @param place the JSON pointer (RFC 6901) of the null that stands for it in the body, with at most
- *     1 000 characters. It is empty if the file is the whole value
+ * @param place the JSON pointer (RFC 6901) to the file's null placeholder in the body, at most 1
+ *     000 characters; empty if the file is the entire value
  * @param name a {@linkplain #baseName base name}, so it is safe to resolve against a folder
  * @param mediaType the media type, 1 to 255 printable ASCII characters
  */
 public record FileEntry(String place, String name, String mediaType, Blob blob) {
-  /** The name of bytes that were no file. */
+  /** The file name that is used for bytes that did not originate from a file. */
   public static final String NAMELESS = "bytes";
 
-  /** The most characters of a place. */
+  /** The maximum length of {@code place}, in characters. */
   public static final int MAX_PLACE_LENGTH = 1_000;
 
   private static final int MAX_NAME_BYTES = 200;
@@ -25,22 +25,23 @@ public record FileEntry(String place, String name, String mediaType, Blob blob) 
   private static final Pattern MEDIA_TYPE = Pattern.compile("[!-~][ -~]{0,254}");
 
   /**
-   * Makes the name and the media type safe, whoever has chosen them.
+   * Sanitizes the name and the media type, which may come from an untrusted source.
    *
    * @throws IllegalArgumentException if the place is malformed
    */
   public FileEntry {
     if (place.length() > MAX_PLACE_LENGTH || !(place.isEmpty() || place.startsWith("/"))) {
       throw new IllegalArgumentException(
-          "the place of a file is a JSON pointer of at most 1000 characters");
+          "a file's location must be a JSON pointer of at most 1000 characters");
     }
     name = baseName(name);
     mediaType = MEDIA_TYPE.matcher(mediaType).matches() ? mediaType : Content.BINARY;
   }
 
   /**
-   * The last step of a path, with an underscore for each character that some system forbids. Of a
-   * long name the last 200 bytes remain, because they have the suffix.
+   * Returns the last segment of a path, replacing each character that some operating system forbids
+   * with an underscore. A long name is truncated to its last 200 bytes, which preserves the
+   * extension.
    */
   public static String baseName(String path) {
     int start = Math.max(path.lastIndexOf('/'), path.lastIndexOf('\\')) + 1;
@@ -54,17 +55,17 @@ public record FileEntry(String place, String name, String mediaType, Blob blob) 
     return name.isEmpty() || name.equals(".") || name.equals("..") ? "file" : name;
   }
 
-  /** The place of an object's member, relative to that object. */
+  /** Returns the JSON pointer to an object's member, relative to that object. */
   public static String placeOf(String member) {
     return "/" + member.replace("~", "~0").replace("/", "~1");
   }
 
-  /** The same file at another place. */
+  /** Returns a copy with the given JSON pointer. */
   public FileEntry at(String other) {
     return new FileEntry(other, name, mediaType, blob);
   }
 
-  /** The same file under another name. */
+  /** Returns a copy with the given name. */
   public FileEntry named(String other) {
     return new FileEntry(place, other, mediaType, blob);
   }

@@ -25,21 +25,24 @@ import tools.jackson.core.JsonToken;
 import tools.jackson.core.exc.StreamReadException;
 
 /**
- * The files of a payload or result. The list is a text with one line of JSON for each file:
+ * The files of a payload or result. The list is encoded as text, with one line of JSON per file:
  *
  * <pre>
  * ["/video","a.mkv","video/x-matroska",2000000000,"9f86d081…"]
  * </pre>
  *
- * <p>It is parsed while it is iterated, so a long list stays off the heap like any large blob.
- * Iterating throws an {@link UncheckedIOException} if the text cannot be read. Thread-safe.
+ * <p>The text is parsed lazily during iteration, so a long list stays off the heap like any large
+ * blob. Iterating throws an {@link UncheckedIOException} if the text cannot be read. Thread-safe.
  */
 public final class FileList implements Iterable<FileEntry> {
   public static final FileList EMPTY = new FileList(Blob.EMPTY, 0, Blob.Source.NONE);
 
   public static final int MAX_FILES = 100_000;
 
-  /** The most bytes of one file. Even the sum of a full list then fits into a long. */
+  /**
+   * The maximum size of a file in bytes, chosen so that the total size of a full list cannot
+   * overflow a long.
+   */
   static final long MAX_FILE_SIZE = 1L << 45;
 
   private static final int MAX_LINE_BYTES = 8 << 10;
@@ -50,7 +53,7 @@ public final class FileList implements Iterable<FileEntry> {
   private volatile boolean hasDamagedFile;
 
   /**
-   * @param size the sum of the sizes in the text
+   * @param size the total size of the listed files, in bytes
    */
   public FileList(Blob text, long size, Blob.Source source) {
     this.text = text;
@@ -58,7 +61,7 @@ public final class FileList implements Iterable<FileEntry> {
     this.source = source;
   }
 
-  /** Makes a list on the heap, within the limits of {@link Builder#add}. */
+  /** Creates a list on the heap, subject to the same limits as {@link Builder#add}. */
   public static FileList of(List<FileEntry> files) {
     ByteArrayOutputStream text = new ByteArrayOutputStream();
     Builder list = new Builder(text);
@@ -86,7 +89,8 @@ public final class FileList implements Iterable<FileEntry> {
     /**
      * Appends a file.
      *
-     * @throws IllegalArgumentException if the list gets too long, or the file cannot be in it
+     * @throws IllegalArgumentException if the list would become too long, or the file size is out
+     *     of range
      */
     public void add(FileEntry file) throws IOException {
       text.write(count(file));
@@ -107,24 +111,25 @@ public final class FileList implements Iterable<FileEntry> {
       size += blob.size();
       if (++files > MAX_FILES || textSize > Bytes.MAX_ARRAY) {
         throw new IllegalArgumentException(
-            "a value has at most %s files, whose list has at most 32 MiB".formatted(MAX_FILES));
+            "a payload or result can have at most %s files, and its file list must not exceed 32 MiB"
+                .formatted(MAX_FILES));
       }
       if (blob.size() < 0 || blob.size() > MAX_FILE_SIZE) {
-        throw new IllegalArgumentException("a file has at most 32 TiB");
+        throw new IllegalArgumentException("a file must not exceed 32 TiB");
       }
       return line;
     }
 
-    /** Returns the list, given the text that the stream has got. */
+    /** Builds the list from the text that was written to the stream. */
     public FileList build(Blob written, Blob.Source source) {
       return files == 0 ? EMPTY : new FileList(written, size, source);
     }
   }
 
   /**
-   * Checks a list that another peer has made.
+   * Validates a list that was received from another peer.
    *
-   * @throws IllegalArgumentException if it is malformed, or has another size than it claims
+   * @throws IllegalArgumentException if the list is malformed, or its declared size is wrong
    */
   public void verify() {
     Builder counted = new Builder(OutputStream.nullOutputStream());
@@ -134,7 +139,7 @@ public final class FileList implements Iterable<FileEntry> {
       hasLoneFile |= file.place().isEmpty();
     }
     if (counted.size != size || (hasLoneFile && (counted.files > 1 || !isLone()))) {
-      throw new IllegalArgumentException("the list of files contradicts itself");
+      throw new IllegalArgumentException("the file list is inconsistent");
     }
   }
 
@@ -143,7 +148,8 @@ public final class FileList implements Iterable<FileEntry> {
   }
 
   /**
-   * The bytes of all files. One that has two places counts twice, since a handler gets two copies.
+   * Returns the total size of all files in bytes. A file that is listed twice counts twice, since
+   * the handler receives two copies.
    */
   public long size() {
     return size;
@@ -153,7 +159,10 @@ public final class FileList implements Iterable<FileEntry> {
     return text.size() == 0;
   }
 
-  /** Whether the value is nothing but one file, so that the text begins with {@code [""}. */
+  /**
+   * Whether the value consists of a single file, in which case the list's text starts with {@code
+   * [""}.
+   */
   public boolean isLone() {
     return text.bytes().heapSize() > 2 && text.bytes().slice(0, 3).text().equals("[\"\"");
   }
@@ -172,7 +181,7 @@ public final class FileList implements Iterable<FileEntry> {
     return streamFrom(0);
   }
 
-  /** The files from the line that begins at this position of the text. */
+  /** Streams the files, starting with the line at the given byte offset in the list's text. */
   public Stream<FileEntry> streamFrom(long position) {
     InputStream in = text.bytes().slice(position, text.size()).stream();
     return Stream.generate(() -> readLine(in)).takeWhile(line -> line.length > 0).map(this::parse);
@@ -209,7 +218,7 @@ public final class FileList implements Iterable<FileEntry> {
 
   private static String nextString(JsonParser json) {
     if (json.nextToken() != JsonToken.VALUE_STRING) {
-      throw new StreamReadException(json, "a string is missing");
+      throw new StreamReadException(json, "expected a string");
     }
     return json.getString();
   }

@@ -12,11 +12,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of a job after all entries of its history. Immutable: each entry gives a new job.
+ * The state of a job, derived from all events in its history. Immutable: applying an event returns
+ * a new instance.
  *
- * @param outcome how the job ended, or null until it is over
- * @param finishedAt when the job ended, or null until it is over
- * @param isParent whether it has a list of children
+ * @param outcome how the job ended, or null if it has not ended
+ * @param finishedAt when the job ended, or null if it has not ended
+ * @param isParent whether the job has been split into child jobs
  */
 public record Job(
     JobSpec spec,
@@ -34,7 +35,7 @@ public record Job(
 
   private static final int MAX_ERROR_LENGTH = 255;
 
-  /** A job that was just submitted. */
+  /** Returns the state of a newly submitted job. */
   public static Job submitted(JobEvent.Submitted event) {
     return new Job(
         event.spec(),
@@ -48,7 +49,7 @@ public record Job(
         false);
   }
 
-  /** The state of the job after its history, which begins with the submission. */
+  /** Replays a history, which must start with the submission, and returns the resulting state. */
   public static Job of(List<JobEvent> history) {
     Job job = submitted(JobEvent.submission(history));
     for (JobEvent event : history.subList(1, history.size())) {
@@ -61,34 +62,34 @@ public record Job(
     return spec.id();
   }
 
-  /** The worker of the latest attempt, absent before the first. */
+  /** Returns the worker of the latest attempt, or null if there has been no attempt. */
   public @Nullable PeerId worker() {
     return attempts.isEmpty() ? null : attempts.getLast().worker();
   }
 
-  /** The version of the code of the latest attempt, once that has ended. */
+  /** Returns the code version that ran the latest attempt, or null until that attempt has ended. */
   public @Nullable String codeVersion() {
     return attempts.isEmpty() ? null : attempts.getLast().codeVersion();
   }
 
-  /** The latest attempt that is not over. */
+  /** Returns the latest attempt that has not ended. */
   public Optional<Attempt> openAttempt() {
     return attempts.reversed().stream().filter(attempt -> attempt.end() == null).findFirst();
   }
 
-  /** Whether the history says already that the job is due, and is with this requester. */
+  /** Whether the history already records that the job is due and belongs to the given requester. */
   public boolean isQueuedAt(PeerId peer) {
     return status != JobStatus.SCHEDULED && requester.equals(peer);
   }
 
-  /** Whether an attempt has failed, and the job waits for the next one. */
+  /** Whether an attempt has failed, and the job is waiting for the next one. */
   public boolean isRetrying() {
     return !status.isFinal() && openAttempt().isEmpty() && lastFailedAttempt().isPresent();
   }
 
   /**
-   * The job's latest error in one line, by which jobs are grouped; empty if it has had none, or has
-   * succeeded.
+   * Returns a one-line summary of the job's latest error, which is used to group jobs. Empty if the
+   * job has had no error or has succeeded.
    */
   public Optional<String> error() {
     Failure failure = outcome == null ? null : outcome.failure();
@@ -106,14 +107,15 @@ public record Job(
   private static String errorOf(Attempt begun) {
     return switch (Objects.requireNonNull(begun.end())) {
       case WORK_FAILED, TIMED_OUT -> begun.detail();
-      // A worker that has restarted declines to continue an attempt.
+      // DECLINED means a lost worker here, because a restarted worker declines to continue an
+      // attempt.
       case DECLINED, CONNECTION_LOST, HEARTBEATS_MISSED ->
-          "The worker was lost while it ran the job.";
+          "The worker was lost while running the job.";
       default -> "The attempt ended as " + begun.end() + ".";
     };
   }
 
-  /** The first line of a text, or the last one of a Python traceback. */
+  /** Returns the first line of a message, or the last line of a Python traceback. */
   private static String headline(String text) {
     List<String> lines = text.strip().lines().toList();
     String line =
@@ -131,7 +133,7 @@ public record Job(
         .filter(it -> it.end() != AttemptEnd.SUCCEEDED);
   }
 
-  /** Whether the requester still wants a result of this attempt from this worker. */
+  /** Whether the requester is still waiting for the given worker's result for this attempt. */
   public boolean awaits(AttemptId attempt, PeerId worker) {
     return outcome == null
         && attempts.stream()
@@ -141,14 +143,15 @@ public record Job(
   }
 
   /**
-   * The job after one more entry of its history.
+   * Returns the state after applying one more history event.
    *
    * @throws IllegalStateException if an attempt begins after the outcome
    */
   public Job apply(JobEvent event) {
     if (status.isFinal()
         && (event instanceof JobEvent.Awarded || event instanceof JobEvent.AttemptStarted)) {
-      throw new IllegalStateException("job " + id() + " is over, but there is " + event);
+      throw new IllegalStateException(
+          "job " + id() + " has already ended, but received the event " + event);
     }
     return switch (event) {
       case JobEvent.Submitted submitted -> submitted(submitted);
@@ -207,7 +210,10 @@ public record Job(
         && ended.end() != AttemptEnd.EXPIRED;
   }
 
-  /** The job once the store has found it due, which leaves no entry in its history. */
+  /**
+   * Returns the state after the store has found a scheduled job to be due. This transition has no
+   * history event.
+   */
   public Job due() {
     return status == JobStatus.SCHEDULED ? with(JobStatus.QUEUED, attempts) : this;
   }
@@ -233,21 +239,22 @@ public record Job(
   /**
    * The state of an attempt.
    *
-   * @param number the attempt number that handlers and people see. Unlike the id, it leaves out the
-   *     earlier awards that certainly never started
+   * @param number the attempt number shown to handlers and users. Unlike the id, it does not count
+   *     earlier awards that definitely never started
    * @param bids the workers that were considered, the chosen one first
-   * @param startedAt when the worker confirmed, or was given up although it may have begun; absent
-   *     otherwise
+   * @param startedAt when the worker confirmed the award, or when the requester gave up on a worker
+   *     that may have started; otherwise null
    * @param endedAt when the attempt ended, or null while it is open
    * @param end how the attempt ended, or null while it is open
    * @param detail a human-readable explanation of the end; may be empty
-   * @param progress the latest report of the handler, also after the end; absent before the first
+   * @param progress the handler's latest progress report, which is retained after the attempt ends;
+   *     null before the first report
    * @param progressAt when the latest progress report arrived
-   * @param verdict the failure with which it has ended, if there was one
-   * @param codeVersion the version of the code that has run it; null before the end, and if it has
-   *     none
-   * @param lapse the latest change of contact, present while the attempt is open and its contact is
-   *     not {@link Contact#HEARD}
+   * @param verdict the failure with which the attempt ended, if any
+   * @param codeVersion the version of the code that ran the attempt; null while the attempt is
+   *     open, or if the code has no version
+   * @param lapse the latest contact change; non-null only while the attempt is open and its contact
+   *     is not {@link Contact#HEARD}
    */
   public record Attempt(
       AttemptId id,
@@ -282,17 +289,17 @@ public record Job(
           null);
     }
 
-    /** The stack trace of the handler, if it has failed with one. */
+    /** Returns the handler's stack trace, or null if no failure included one. */
     public @Nullable String stackTrace() {
       return verdict == null ? null : verdict.stackTrace();
     }
 
-    /** Whether it has ended with a failure of this code. */
+    /** Whether the attempt ended with the given failure code. */
     public boolean hasEndedWith(FailureCode code) {
       return verdict != null && verdict.code() == code;
     }
 
-    /** Whether its handler may have run, or may yet. */
+    /** Whether the handler may have run, or may still run. */
     public boolean mayHaveStarted() {
       return end == null || !end.rulesOutStart(startedAt != null);
     }

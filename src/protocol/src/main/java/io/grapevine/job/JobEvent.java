@@ -13,19 +13,19 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An entry in the history of a job. The store has the history, and {@link Job} is the state after
- * it. One entry may describe several steps of the protocol: {@link Awarded} also has the offer and
- * the bids that led to the award.
+ * An entry in a job's history. The store persists the history, and {@link Job} is the state derived
+ * from it. One entry may cover several protocol steps: for example, {@link Awarded} also includes
+ * the offer and the bids that led to the award.
  */
 public sealed interface JobEvent {
   JobId job();
 
-  /** The time, by the requester's clock. */
+  /** The time of the event, according to the requester's clock. */
   Instant at();
 
   /**
-   * Whether other peers control how often this entry occurs. Such entries are dropped when the
-   * store falls behind.
+   * Whether other peers can cause any number of entries of this type. Such entries are dropped when
+   * the store falls behind.
    */
   default boolean isRepetitive() {
     return this instanceof BidRefused
@@ -33,7 +33,7 @@ public sealed interface JobEvent {
         || this instanceof ContactChanged;
   }
 
-  /** The first entry of a history. */
+  /** Returns the submission, which is the first entry of every history. */
   static Submitted submission(List<JobEvent> history) {
     return (Submitted) history.getFirst();
   }
@@ -46,7 +46,7 @@ public sealed interface JobEvent {
     return changed;
   }
 
-  /** When the job's timeout began; empty if it has not been due yet. */
+  /** Returns when the job's timeout started, or empty if the job has not become due yet. */
   static Optional<Instant> firstDueAt(List<JobEvent> history) {
     for (JobEvent event : history.reversed()) {
       if (event instanceof Released released) {
@@ -62,7 +62,7 @@ public sealed interface JobEvent {
 
   /**
    * A requester has claimed the job from the store. This is recorded only if the job was scheduled,
-   * or was last with another requester.
+   * or previously belonged to another requester.
    *
    * @param dueAt when the job's timeout began
    */
@@ -71,27 +71,33 @@ public sealed interface JobEvent {
   /** The job returns to the store for its backoff, and is due again at {@code until}. */
   record Deferred(JobId job, Instant at, Instant until) implements JobEvent {}
 
-  /** A requester resumed the job, after a restart or in place of a dead requester. */
+  /**
+   * A requester resumed the job, either after a restart or by taking it over from a dead requester.
+   */
   record Resumed(JobId job, Instant at, PeerId requester) implements JobEvent {}
 
   /**
-   * The job is the first of its kind in the queue, and an offer was sent to {@code recipients}
-   * peers; 0 if no peer could be reached yet. Repeated offers are not recorded.
+   * An offer was sent to {@code recipients} peers, while this job was at the head of the queue for
+   * its {@link Kind}. The count is 0 if no peer could be reached yet. Repeated offers are not
+   * recorded.
    */
   record OfferAnnounced(JobId job, Instant at, long offer, int recipients) implements JobEvent {}
 
-  /** A worker refuses such jobs. Recorded when the job ends without a worker. */
+  /**
+   * A worker refused an offer that covered this job. Recorded only when the job ends without
+   * finding a worker.
+   */
   record BidRefused(JobId job, Instant at, Refusal refusal) implements JobEvent {}
 
   /**
-   * A slot was chosen; its worker is dialled.
+   * A slot was chosen for the job, and its worker is being dialled.
    *
    * @param reservation the reservation id of the slot
    * @param token the token that lets a successor of this requester continue the attempt
    * @param slot the offer and the bid that won the slot
    * @param bids the workers that were considered, this one first; at most {@value Job#MAX_BIDS}
-   * @param held whether the job is short, and may wait at the worker for that slot
-   * @param reason why this worker was chosen; absent if the stored event has none
+   * @param held whether the job may wait at the worker until that slot is free
+   * @param reason why this worker was chosen; null if the stored event does not record it
    */
   record Awarded(
       JobId job,
@@ -114,7 +120,7 @@ public sealed interface JobEvent {
    * The attempt counts as started.
    *
    * @param confirmed true if the worker confirmed the award and was sent the payload; false if it
-   *     never answered but may have begun, because a small payload is sent ahead of the
+   *     never responded but may have started, because a small payload is sent before the
    *     confirmation
    */
   record AttemptStarted(JobId job, Instant at, AttemptId attempt, boolean confirmed)
@@ -125,18 +131,20 @@ public sealed interface JobEvent {
       implements JobEvent {}
 
   /**
-   * The worker of an open attempt has fallen silent, is heard again, or has to keep its result.
+   * Contact with the worker of an open attempt changed: the worker went silent, resumed contact, or
+   * has to retain its result.
    *
-   * @param heardAt when the worker was last heard
+   * @param heardAt when the last message from the worker was received
    */
   record ContactChanged(JobId job, Instant at, AttemptId attempt, Contact contact, Instant heardAt)
       implements JobEvent {}
 
   /**
-   * An attempt is over.
+   * An attempt has ended.
    *
-   * @param verdict the failure that the worker reported; absent if the work did not fail
-   * @param codeVersion the version of the code that has run it; null if its worker has named none
+   * @param verdict the failure that the worker reported; null if the work did not fail
+   * @param codeVersion the version of the code that ran the attempt; null if the worker reported
+   *     none
    */
   record AttemptEnded(
       JobId job,
@@ -147,7 +155,7 @@ public sealed interface JobEvent {
       @Nullable Failure verdict,
       @Nullable String codeVersion)
       implements JobEvent {
-    /** The end of an attempt whose code has no version. */
+    /** Creates the event without a code version. */
     public AttemptEnded(
         JobId job,
         Instant at,
@@ -160,16 +168,16 @@ public sealed interface JobEvent {
   }
 
   /**
-   * The job has a list of children, and waits for them in the store.
+   * The job was split into child jobs, and waits for them in the store.
    *
-   * @param delivery the outcome that the job would have had if the list were its result; absent if
-   *     no worker has made the list for this job
-   * @param signature the envelope of that outcome's receipt, which a history does not keep
-   *     otherwise
+   * @param delivery the outcome that the job would have had if the list of children were an
+   *     ordinary result; null if no worker produced the list for this job
+   * @param signature the signed envelope of that outcome's receipt, which the history would
+   *     otherwise not store
    */
   record FannedOut(JobId job, Instant at, @Nullable Outcome delivery, @Nullable Bytes signature)
       implements JobEvent {}
 
-  /** The job is over. */
+  /** The job has ended. */
   record Concluded(JobId job, Instant at, Outcome outcome) implements JobEvent {}
 }

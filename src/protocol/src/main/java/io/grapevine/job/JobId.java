@@ -5,7 +5,7 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Identifies a job. The requester creates it as a UUID of version 7 (RFC 9562 section 5.7), so ids
+ * Identifies a job. The requester creates it as a version 7 UUID (RFC 9562 section 5.7), so ids
  * sort by submission time. Some of the random bits come from the requester's peer id, so every peer
  * can find the requester of a job.
  */
@@ -13,15 +13,15 @@ public record JobId(UUID value) implements Comparable<JobId> {
   private static final int TEXT_LENGTH = 36;
 
   /**
-   * The number of bits that are taken from the requester's peer id. Among 100 requesters two have
-   * the same bits in 0.03 % of all networks.
+   * The number of bits that are taken from the requester's peer id. With 100 requesters, the
+   * probability of a collision is 0.03 %.
    */
   private static final int HINT_BITS = 24;
 
   private static final int HINT_SHIFT = 62 - HINT_BITS;
   private static final long HINT_MASK = (1L << HINT_BITS) - 1;
 
-  /** Reads the canonical text form; empty for anything else. */
+  /** Parses the canonical UUID form; returns empty for any other string. */
   public static Optional<JobId> parse(String text) {
     if (text.length() != TEXT_LENGTH) {
       return Optional.empty();
@@ -44,9 +44,9 @@ public record JobId(UUID value) implements Comparable<JobId> {
   }
 
   /**
-   * Composes an id with bits of its requester's peer id.
+   * Composes an id that embeds bits of the requester's peer id.
    *
-   * @param counter the 12 bits behind the time
+   * @param counter the 12 bits that follow the timestamp
    * @param random a random number, of which 38 bits are used
    */
   public static JobId of(PeerId requester, long epochMillis, long counter, long random) {
@@ -62,7 +62,7 @@ public record JobId(UUID value) implements Comparable<JobId> {
     return ((value.getLeastSignificantBits() >>> HINT_SHIFT) & HINT_MASK) == hint(requester);
   }
 
-  /** When the requester drew the id, in milliseconds since 1970 by its clock. */
+  /** Returns when the requester generated the id, in epoch milliseconds according to its clock. */
   public long epochMillis() {
     return value.getMostSignificantBits() >>> 16;
   }

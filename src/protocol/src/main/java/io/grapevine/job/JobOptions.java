@@ -16,35 +16,37 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client chooses for a job besides its type and payload. The value is read once and carried
- * whole, from the request to the store. Each option needs a line in {@link OptionRules}.
+ * The options that a client can set for a job, apart from its type and payload. They are parsed
+ * once and passed as a unit from the request to the store. Every option needs a rule in {@link
+ * OptionRules}.
  *
- * @param timeout the timeout for the whole job, from when it first becomes due to its outcome; null
- *     in a request for the default of the requester
- * @param labels the client's own names and values, for lists; in the order of the names
- * @param maxAttempts how many workers may be tried; absent in a request for the default of the
- *     requester
+ * @param timeout the timeout for the entire job, from when it first becomes due until its outcome;
+ *     null in a request to use the requester's default
+ * @param labels client-defined name-value pairs for filtering job lists, sorted by name
+ * @param maxAttempts the maximum number of attempts; null in a request to use the requester's
+ *     default
  * @param delivery whether a started attempt may be followed by another
- * @param policy how to choose the worker; absent for the policy of the requester
+ * @param policy how to choose the worker; null to use the requester's policy
  * @param priority the job's priority among the jobs of its requester
- * @param attemptTimeout the longest time for one attempt; null for no limit but the job's own
- * @param workers the only workers that may have the job, in the order of their ids; empty for any
+ * @param attemptTimeout the timeout for a single attempt; null if only the job's timeout applies
+ * @param workers the only workers that may run the job, sorted by id; empty to allow any worker
  * @param preferredWorker the worker that gets the job if it has a free slot, even if others would
  *     be faster
- * @param readers the clients that may use the job besides its submitter; null for none
- * @param callback the URL that is notified when the job has ended; absent for none
+ * @param readers the clients that may access the job in addition to its submitter; null for none
+ * @param callback the URL that is notified when the job ends; null for none
  * @param runAt the earliest time at which the job may start, or null for now
  * @param delay the time until the job may start, counted from the submission. The requester sets
  *     {@code runAt} from it
- * @param backoff the pauses between attempts; absent for short ones, and none before a fail-over
+ * @param backoff the delays between attempts; null for the default of short delays and immediate
+ *     fail-over
  * @param concurrency the concurrency key and its limit, or null for no limit
  * @param after the jobs and batches that must succeed before this one starts; null for none
  * @param afterAny the jobs and batches that must have ended, with whatever outcome; null for none
- * @param uniqueKey the deduplication key, or null for none. While a job of the same client, type
- *     and key has had no award, no other one is created
+ * @param uniqueKey the deduplication key, or null for none. No new job is created while another job
+ *     with the same client, type and key has not been awarded yet
  * @param payloadFrom the job whose result becomes the payload, and which must therefore succeed
- *     first; absent for none
- * @param trace the trace of the submitter, or null if it had none
+ *     first; null for none
+ * @param trace the submitter's trace context, or null if it had none
  * @param retryOf the finished job that this one repeats. Only the requester sets it
  */
 @RecordBuilder
@@ -93,7 +95,8 @@ public record JobOptions(
       throw new IllegalArgumentException("a job needs at least one attempt");
     }
     if (workers.size() > MAX_WORKERS) {
-      throw new IllegalArgumentException("at most " + MAX_WORKERS + " workers can be named");
+      throw new IllegalArgumentException(
+          "a job can be restricted to at most " + MAX_WORKERS + " workers");
     }
     labels = labels.isEmpty() ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(labels));
     workers = workers.isEmpty() ? Set.of() : Collections.unmodifiableSet(new TreeSet<>(workers));
@@ -103,7 +106,10 @@ public record JobOptions(
         afterAny == null || afterAny.isEmpty() ? null : afterAny.stream().distinct().toList();
   }
 
-  /** Whether the job begins as {@link JobStatus#SCHEDULED}, since it may have to wait. */
+  /**
+   * Whether the job starts in status {@link JobStatus#SCHEDULED}, because it may not be due
+   * immediately.
+   */
   public boolean isScheduled() {
     return runAt != null
         || delay != null
@@ -125,12 +131,12 @@ public record JobOptions(
     return predecessor.equals(payloadFrom) || (after != null && after.contains(predecessor));
   }
 
-  /** Whether this worker may have the job. */
+  /** Whether the given worker is allowed to run the job. */
   public boolean accepts(PeerId worker) {
     return workers.isEmpty() || workers.contains(worker);
   }
 
-  /** A builder that begins with the defaults. */
+  /** Returns a builder initialized with the defaults. */
   public static JobOptionsBuilder builder() {
     return JobOptionsBuilder.builder()
         .labels(Map.of())
@@ -140,7 +146,7 @@ public record JobOptions(
         .workers(Set.of());
   }
 
-  /** A builder that begins with these options. */
+  /** Returns a builder initialized with these options. */
   public JobOptionsBuilder toBuilder() {
     return JobOptionsBuilder.builder(this);
   }

@@ -5,13 +5,14 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A job as its requester has accepted it. It does not change after the submission.
+ * The specification of a job as accepted by its requester. It does not change after submission.
  *
  * @param id the id chosen by the requester
  * @param payload the handler's input
- * @param options the options of the client, completed with the defaults of the requester
- * @param parent the job or batch whose child this is; absent for one that a client has submitted
- * @param client the name of the client that submitted the job, or the root of its tree
+ * @param options the client's options, merged with the requester's defaults
+ * @param parent the parent job or batch; null for a job that a client submitted directly
+ * @param client the name of the client that submitted the job, or that submitted the root of its
+ *     tree
  */
 public record JobSpec(
     JobId id,
@@ -26,7 +27,7 @@ public record JobSpec(
    */
   public JobSpec {
     if (options.timeout() == null || options.maxAttempts() == null) {
-      throw new IllegalArgumentException("a job needs a timeout and a number of attempts");
+      throw new IllegalArgumentException("timeout and maxAttempts must be set");
     }
   }
 
@@ -35,30 +36,31 @@ public record JobSpec(
     return Objects.requireNonNull(options.timeout());
   }
 
-  /** How many workers may be tried, at least 1. */
+  /** The maximum number of attempts, at least 1. */
   public int maxAttempts() {
     return Objects.requireNonNull(options.maxAttempts());
   }
 
-  /** Whether its payload is a list of children, so that no worker gets the job itself. */
+  /** Whether the payload is a list of child jobs, in which case no worker runs the job itself. */
   public boolean isBatch() {
     return ListTypes.isBatch(payload.mediaType());
   }
 
   /**
-   * Whether the store has to look at the job before it may wait for a worker. The retry of a parent
-   * needs none.
+   * Whether the store must process the job before it is queued for a worker. This applies to
+   * scheduled jobs, batches and retries. Retries are included because the retried job may be a
+   * parent, which needs no worker.
    */
   public boolean needsPromotion() {
     return options.isScheduled() || options.retryOf() != null || isBatch();
   }
 
-  /** The same job or batch with another id. */
+  /** Returns a copy with the given id. */
   public JobSpec withId(JobId other) {
     return new JobSpec(other, type, payload, options, parent, client);
   }
 
-  /** The same job with another payload. */
+  /** Returns a copy with the given payload. */
   public JobSpec withPayload(Content bytes) {
     return new JobSpec(id, type, bytes, options, parent, client);
   }

@@ -2,13 +2,13 @@ package io.grapevine.job;
 
 public enum JobStatus {
   /**
-   * The job is not due yet, and is only in the store. It waits for its time, the end of a backoff,
-   * its concurrency key, or another job.
+   * The job is not due yet, and exists only in the store. It waits for its start time, the end of a
+   * backoff, its concurrency key, or another job.
    */
   SCHEDULED,
-  /** The job is due, and waits for a slot. */
+  /** The job is due and is waiting for a slot. */
   QUEUED,
-  /** An offer is out for this very job, which needs another attempt. */
+  /** The job needs another attempt, and an offer has been published specifically for it. */
   SOLICITING,
   /** A slot was chosen and its worker is being dialled. */
   DIALING,
@@ -16,16 +16,16 @@ public enum JobStatus {
   RUNNING,
   /** A worker delivered a result. */
   SUCCEEDED,
-  /** No worker accepted it. */
+  /** No worker accepted the job. */
   REFUSED,
-  /** All attempts failed, or one failed for good. */
+  /** All attempts failed, or one failed with a non-retryable error. */
   FAILED,
-  /** The client cancelled it. */
+  /** The client cancelled the job. */
   CANCELLED,
-  /** Its deadline passed. */
+  /** The job's deadline passed. */
   EXPIRED;
 
-  /** Whether the job is over. */
+  /** Whether the job has ended. */
   public boolean isFinal() {
     return switch (this) {
       case SCHEDULED, QUEUED, SOLICITING, DIALING, RUNNING -> false;

@@ -9,7 +9,7 @@ import java.util.List;
  */
 public record Kind(WorkType type, List<Requirement> requirements) {
 
-  /** The kind of this job. */
+  /** Returns the kind of the given job. */
   public static Kind of(JobSpec job) {
     return new Kind(job.type(), job.options().requirements().hard());
   }

@@ -2,14 +2,14 @@ package io.grapevine.job;
 
 import io.grapevine.job.data.WellFormedText;
 
-/** The rules for labels of jobs and in filters. */
+/** Validation rules for job labels and label filters. */
 public final class Labels {
   public static final int MAX_COUNT = 32;
   public static final int MAX_NAME_LENGTH = 63;
   public static final int MAX_VALUE_LENGTH = 255;
   public static final String RULE =
-      ("must have a name of 1 to %s characters without = and a string of at most %s as its value,"
-              + " both without NUL characters and unpaired surrogates")
+      ("must have a name of 1 to %s characters without '=' and a string value of at most %s"
+              + " characters, neither containing NUL or unpaired surrogates")
           .formatted(MAX_NAME_LENGTH, MAX_VALUE_LENGTH);
 
   private Labels() {}

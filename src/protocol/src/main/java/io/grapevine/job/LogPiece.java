@@ -6,20 +6,20 @@ import java.util.Arrays;
 /**
  * Consecutive bytes of an attempt's log, in UTF-8.
  *
- * @param end the number of bytes that the attempt had logged at the end of this piece
+ * @param end the offset in the attempt's log at which this piece ends, in bytes
  */
 public record LogPiece(long end, Bytes text) {
-  /** Only so many bytes at the end of each attempt's log are kept. */
+  /** The maximum number of bytes retained from the end of each attempt's log. */
   public static final int MAX_SIZE = 64 << 10;
 
-  /** The position of the first byte in the whole log. */
+  /** Returns the offset of this piece's first byte in the attempt's log. */
   public long start() {
     return end - text.size();
   }
 
   /**
-   * Returns the part after a position. It has at most {@link #MAX_SIZE} bytes, and begins with a
-   * whole character.
+   * Returns the part after the given log offset. It has at most {@link #MAX_SIZE} bytes, and starts
+   * at a character boundary.
    */
   public LogPiece after(long position) {
     byte[] bytes = text.array();

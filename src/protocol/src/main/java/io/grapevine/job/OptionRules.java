@@ -15,29 +15,32 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Merges the options of jobs. One table says for each option what a retry does with it, and where a
- * child gets it from.
+ * Merges job options. A rule table specifies for each option how a retry treats it, and where a
+ * child job gets its value from.
  *
- * <p>For example, {@code maxAttempts} is {@code CHANGEABLE, LIST, BATCH}. So a client may give a
- * retry more attempts, a handler sets them for each child that it returns, and the items of a batch
- * get those of the batch.
+ * <p>For example, {@code maxAttempts} is {@code CHANGEABLE, LIST, BATCH}. This means that a client
+ * may change the value when it retries a job, a handler may set it for each child that it returns,
+ * and the items of a batch inherit the batch's value.
  */
 public final class OptionRules {
   /** What the retry of a dead job does with an option. */
   enum InRetry {
     KEPT,
-    /** It is kept, unless the client who retries the job gives another value. */
+    /** The option is retained, unless the client that retries the job specifies another value. */
     CHANGEABLE,
     DROPPED
   }
 
-  /** Where a child gets an option from. An option without a source concerns only the root. */
+  /**
+   * Where a child job gets an option's value from. An option without a source applies only to the
+   * root job.
+   */
   enum ChildSource {
-    /** The handler that returns the child may set it in its list. */
+    /** The handler that returns the child may set the option in its list of children. */
     LIST,
-    /** A child that a handler has returned inherits it from its parent. */
+    /** A child returned by a handler inherits the option from its parent. */
     PARENT,
-    /** An item inherits it from its batch. */
+    /** An item inherits the option from its batch. */
     BATCH
   }
 
@@ -68,7 +71,8 @@ public final class OptionRules {
           rule(JobOptions::afterAny, JobOptionsBuilder::afterAny, KEPT),
           rule(JobOptions::uniqueKey, JobOptionsBuilder::uniqueKey, DROPPED),
           rule(JobOptions::payloadFrom, JobOptionsBuilder::payloadFrom, KEPT),
-          // A trace with a span for each item of a batch would be of no use.
+          // Batch items do not inherit the trace, because a trace with one span per item would be
+          // too large to use.
           rule(JobOptions::trace, JobOptionsBuilder::trace, DROPPED, PARENT),
           rule(JobOptions::retryOf, JobOptionsBuilder::retryOf, DROPPED));
 
@@ -118,7 +122,9 @@ public final class OptionRules {
     return merge(rule -> rule.sources().contains(source) ? parent.options() : own);
   }
 
-  /** The options for the retry of a dead job, with the changes that its client has asked for. */
+  /**
+   * Returns the options for the retry of a dead job, with the client's requested changes applied.
+   */
   public static JobOptions forRetry(JobOptions dead, JobOptions changes) {
     return merge(
         rule ->
@@ -130,11 +136,11 @@ public final class OptionRules {
   }
 
   /**
-   * The options of a child that runs again because its parent was retried. What that retry has
-   * changed applies to the child too, and so does what earlier retries have changed.
+   * Returns the options of a child that runs again because its parent was retried. Changes made by
+   * this retry and by earlier retries also apply to the child.
    *
-   * @param listed the child's options in the list
-   * @param lastRun the options with which the child has last run, or else those in the list
+   * @param listed the child's options as given in the list of children
+   * @param lastRun the options of the child's last run, or {@code listed} if it has not run
    */
   public static JobOptions forChildOfRetry(
       JobOptions listed, JobOptions lastRun, JobOptions deadParent, JobOptions retry) {

@@ -8,13 +8,14 @@ import org.jspecify.annotations.Nullable;
  * How a job ended. Each job has one outcome, which is published to all peers.
  *
  * @param status the final status of the job
- * @param worker the worker that delivered the result, or whose failure was final; null if no worker
- *     had the job last
+ * @param worker the worker that delivered the result or reported the final failure; null if the job
+ *     had no worker when it ended
  * @param attempts the number of awards
- * @param failure why the job did not succeed; null exactly if it succeeded
- * @param receipt the receipt signed by the worker; present with a result, and for the list of a
- *     parent whose children have failed
- * @param reward what the worker has earned by the rules of the queue; a record, and no payment
+ * @param failure why the job did not succeed; null if and only if it succeeded
+ * @param receipt the receipt signed by the worker; present if there is a result. For a parent whose
+ *     children failed, it is the receipt for the list of children
+ * @param reward the amount that the worker earned under the queue's rules; this is only recorded,
+ *     not paid
  */
 public record Outcome(
     JobId job,
@@ -28,30 +29,31 @@ public record Outcome(
     long reward) {
 
   /**
-   * @throws IllegalArgumentException if the parts do not fit together
+   * @throws IllegalArgumentException if the components are inconsistent
    */
   public Outcome {
     if (!status.isFinal()) {
-      throw new IllegalArgumentException(status + " is not an outcome");
+      throw new IllegalArgumentException(status + " is not a final status");
     }
     boolean succeeded = status == JobStatus.SUCCEEDED;
     if (succeeded == (failure != null) || (succeeded && receipt == null)) {
       throw new IllegalArgumentException(
-          "a success has a receipt, and any other outcome a failure");
+          "a successful outcome requires a receipt and no failure; any other outcome requires a"
+              + " failure");
     }
     if (receipt != null
         && !(receipt.attempt().job().equals(job) && Objects.equals(receipt.worker(), worker))) {
       throw new IllegalArgumentException("the receipt is for another job or worker");
     }
     if (attempts < 0) {
-      throw new IllegalArgumentException("attempts count from 0");
+      throw new IllegalArgumentException("attempts must not be negative");
     }
     if (reward < 0 || (reward > 0 && worker == null)) {
-      throw new IllegalArgumentException("a reward is for a worker, and is not negative");
+      throw new IllegalArgumentException("a reward must not be negative, and requires a worker");
     }
   }
 
-  /** An outcome without a reward. */
+  /** Creates an outcome without a reward. */
   public Outcome(
       JobId job,
       WorkType type,
@@ -81,10 +83,10 @@ public record Outcome(
         new Failure(
             FailureCode.INTERNAL,
             isDamaged
-                ? "The stored job is damaged on the disk of its requester. Check"
-                    + " that disk, and submit the job again."
-                : "The job failed because of a defect of Grapevine. The log of this peer has the"
-                    + " cause, with the job's id.",
+                ? "The stored job is damaged on the disk. Check the requester's disk, and submit"
+                    + " the job again."
+                : "The job failed because of a bug in Grapevine. Search this peer's log for the job"
+                    + " id to find the cause.",
             job.spec().options().delivery() == Delivery.AT_LEAST_ONCE));
   }
 

@@ -16,8 +16,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * A content as a row or a message has it, if it has files or is large. A manifest describes it, and
- * any of its blobs may follow. The others are found by their digests. Numbers are big-endian:
+ * The serialized form, in a database row or a message, of {@link Content} that is large or has
+ * files. It consists of a manifest, optionally followed by some of the blobs. The remaining blobs
+ * are looked up by digest. Numbers are big-endian:
  *
  * <pre>
  * list:  size (8 bytes), SHA-256 (32)
@@ -50,7 +51,7 @@ public final class PackedContent {
         inline.put(Digest.of(blob), Bytes.wrap(blob));
       }
     } catch (BufferUnderflowException | IndexOutOfBoundsException malformed) {
-      throw new IllegalArgumentException("the manifest of a content is malformed", malformed);
+      throw new IllegalArgumentException("the content manifest is malformed", malformed);
     }
   }
 
@@ -61,13 +62,13 @@ public final class PackedContent {
     return new Blob(Bytes.absent(size), Digest.ofDigest(digest));
   }
 
-  /** Packs a content without its {@linkplain Content#blobs blobs}, as a row has it. */
+  /** Packs the content for a database row, omitting its {@linkplain Content#blobs blobs}. */
   public static byte[] pack(Content content) {
     return pack(content, partsOf(content).filter(it -> !it.bytes().isLarge()), Integer.MAX_VALUE);
   }
 
   /**
-   * Packs a content with as much of it as fits into so many bytes.
+   * Packs the content, inlining as many of its blobs as fit into {@code maxSize} bytes.
    *
    * @throws java.io.UncheckedIOException if one of its blobs cannot be read
    */
@@ -78,7 +79,7 @@ public final class PackedContent {
         maxSize);
   }
 
-  /** The list, the body and the files of a content, whatever their sizes. */
+  /** Returns the file list, the body and all files of the content, regardless of their sizes. */
   public static Stream<Blob> allOf(Content content) {
     return Stream.concat(partsOf(content), content.files().stream().map(FileEntry::blob));
   }
@@ -103,26 +104,26 @@ public final class PackedContent {
     return Stream.of(content.files().text(), content.body());
   }
 
-  /** The sizes and digests of the list and the body. */
+  /** Returns the sizes and digests of the file list and the body. */
   public Stream<Blob> parts() {
     return Stream.of(list, body);
   }
 
-  /** The {@link Content#size} that the manifest claims. */
+  /** Returns the {@link Content#size} declared in the manifest. */
   public long size() {
     return body.size() + filesSize;
   }
 
-  /** Whether a blob has come with the manifest. */
+  /** Whether the given blob was included inline after the manifest. */
   public boolean has(Digest digest, long size) {
     Bytes bytes = inline.get(digest);
     return bytes != null && bytes.size() == size;
   }
 
   /**
-   * Unpacks the content. A small list or body is read at once, and all else when it is needed.
+   * Unpacks the content. A small file list or body is read eagerly, and everything else lazily.
    *
-   * @param others the source of the blobs that have not come with the manifest
+   * @param others the source of the blobs that were not included inline
    */
   public Content unpack(String mediaType, Blob.Source others) {
     Blob.Source all =

@@ -4,10 +4,10 @@ import java.util.EnumMap;
 import java.util.Map;
 
 /**
- * Shares starts among the priorities by stride scheduling (Waldspurger and Weihl, 1995). Each has a
- * position that advances with every start, by a stride that is inversely proportional to its
- * weight, and the lowest position is next. While jobs of all three can start, six of ten starts go
- * to HIGH, three to NORMAL and one to LOW.
+ * Divides job starts among the priorities by stride scheduling (Waldspurger and Weihl, 1995). Each
+ * priority has a position, which every start advances by a stride that is inversely proportional to
+ * the priority's weight. The priority with the lowest position is served next. While all three have
+ * jobs that can start, HIGH gets six of ten starts, NORMAL three and LOW one.
  */
 public final class PriorityShares {
   private static final int LONGEST_STRIDE = 6;
@@ -15,18 +15,23 @@ public final class PriorityShares {
   private final Map<Priority, Long> positions = new EnumMap<>(Priority.class);
   private long current;
 
-  /** Orders two priorities. The lesser one is next. */
+  /** Compares two priorities. The result is negative if {@code one} should be served first. */
   public int compare(Priority one, Priority other) {
     int order = Long.compare(position(one), position(other));
     return order == 0 ? one.compareTo(other) : order;
   }
 
-  /** A priority that had no jobs has saved up no starts. */
+  /**
+   * Records that a priority has waiting jobs again. It gets no extra starts to make up for the time
+   * when it had no jobs.
+   */
   public void joined(Priority priority) {
     positions.put(priority, Math.max(position(priority), current));
   }
 
-  /** Counts a start. A priority that was blocked for long may catch up by a few starts only. */
+  /**
+   * Records a start. A priority that was blocked for a long time may catch up by only a few starts.
+   */
   public void started(Priority priority) {
     long position = Math.max(position(priority), current - LONGEST_STRIDE);
     current = Math.max(current, position);

@@ -16,7 +16,7 @@ public record Progress(int percent, String message) {
    */
   public Progress {
     if (percent < 0 || percent > 100) {
-      throw new IllegalArgumentException("progress is 0 to 100 percent");
+      throw new IllegalArgumentException("progress must be between 0 and 100 percent");
     }
     message = WellFormedText.shortened(message, MAX_MESSAGE_LENGTH);
   }

@@ -3,9 +3,10 @@ package io.grapevine.job;
 import io.grapevine.libp2p.peer.PeerId;
 
 /**
- * A worker that keeps failing a type which others do well, and so gets only a rare trial job of it.
+ * Describes a quarantined worker: it keeps failing a work type that other workers run successfully,
+ * so it receives only occasional trial jobs of that type.
  *
- * @param lastJob the latest job that it has failed
+ * @param lastJob the latest job that failed on the worker
  * @param lastError the error of that attempt, which may quote the job's payload
  */
 public record Quarantine(PeerId worker, WorkType type, JobId lastJob, String lastError) {}

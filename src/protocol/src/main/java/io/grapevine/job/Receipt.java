@@ -10,10 +10,9 @@ import org.jspecify.annotations.Nullable;
  * verify the requester's statement.
  *
  * @param worker the signer
- * @param result the digest of the result, with the key from the award
- * @param envelope the signed form, as the worker sent it. It may hold the receipts of other jobs,
- *     too, so it takes no part in equality. The history of a job does not keep it, and has an empty
- *     one
+ * @param result the digest of the result, keyed with the key from the award
+ * @param envelope the signed form as sent by the worker. It may also contain receipts of other
+ *     jobs, so {@code equals} ignores it. It is empty in a job's history, which does not store it
  */
 public record Receipt(
     AttemptId attempt,

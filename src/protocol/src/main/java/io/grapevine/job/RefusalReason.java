@@ -1,15 +1,15 @@
 package io.grapevine.job;
 
-/** Why a worker that knows the type of an offer does not bid. */
+/** The reason why a worker does not bid on an offer for a work type that it supports. */
 public enum RefusalReason {
-  /** No slot is free. The worker bids when one is. */
+  /** No slot is free. The worker bids as soon as a slot becomes free. */
   BUSY,
   /** The requester is not on the worker's allow-list. */
   NOT_ALLOWED,
-  /** The worker is about to stop. */
+  /** The worker is shutting down. */
   SHUTTING_DOWN,
   /** The worker does not meet a requirement of the offer. */
   UNSUITABLE,
-  /** Something that the work needs at this worker, such as an HTTP endpoint, is down now. */
+  /** A dependency of the handler on this worker, such as an HTTP endpoint, is currently down. */
   UNAVAILABLE
 }

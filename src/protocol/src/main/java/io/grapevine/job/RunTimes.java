@@ -21,7 +21,7 @@ public final class RunTimes {
     median = sorted[(sorted.length - 1) / 2];
   }
 
-  /** The expected length of a run, in seconds; 0 if none is known. */
+  /** Returns the expected run time in seconds, or 0 if no run has been recorded. */
   public double expected() {
     return median;
   }

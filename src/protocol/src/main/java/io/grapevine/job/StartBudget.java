@@ -4,20 +4,21 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the rules of a work type's queue allow at one moment. The store decides by it whether an
- * award is stored, and a scheduler whether it is worth making one.
+ * A snapshot of how many jobs of a work type may start, given its queue's pause state and rate
+ * limit. The store uses it to accept or reject an award, and the scheduler to avoid awards that
+ * would be rejected.
  *
- * @param resumedAgo the time since the latest pause ended; absent if none has
+ * @param resumedAgo the time since the queue was last resumed; null if it has never been resumed
  * @param starts how many attempts may begin now, unless the queue is paused
- * @param maxStarts how many attempts may begin after a whole period without a start; {@link
- *     #UNLIMITED} without a rate limit
+ * @param maxStarts the value of {@code starts} after the queue has been idle for a full rate limit
+ *     period; {@link #UNLIMITED} if there is no rate limit
  * @param reward the reward for each job that succeeds
  */
 public record StartBudget(
     boolean isPaused, @Nullable Duration resumedAgo, int starts, int maxStarts, long reward) {
   public static final int UNLIMITED = Integer.MAX_VALUE;
 
-  /** For a queue without rules. */
+  /** The budget of a queue without rules, which allows every start. */
   public static final StartBudget ALL = new StartBudget(false, null, UNLIMITED, UNLIMITED, 0);
 
   public boolean hasRateLimit() {
@@ -29,7 +30,7 @@ public record StartBudget(
     return !isPaused && starts > 0;
   }
 
-  /** What is left after so many starts. */
+  /** Returns the budget that remains after {@code count} starts. */
   public StartBudget minus(int count) {
     return hasRateLimit()
         ? new StartBudget(isPaused, resumedAgo, Math.max(0, starts - count), maxStarts, reward)

@@ -8,8 +8,8 @@ import java.util.regex.Pattern;
  * (section 3.2), in version 00.
  *
  * @param text the value of the {@code traceparent} header, exactly 55 characters
- * @param baggage the header of W3C Baggage; empty if there is none, or if it is not up to 8 192
- *     printable ASCII characters
+ * @param baggage the value of the W3C {@code baggage} header; empty if the header is missing, is
+ *     longer than 8 192 characters, or is not printable ASCII
  */
 public record TraceParent(String text, String baggage) {
   /** The maximum length that is parsed. Versions after 00 may be longer than 55 characters. */
@@ -22,16 +22,16 @@ public record TraceParent(String text, String baggage) {
   private static final Pattern VERSION = Pattern.compile("(?!ff)[0-9a-f]{2}");
 
   /**
-   * @throws IllegalArgumentException if the text is not of version 00's form
+   * @throws IllegalArgumentException if the value is not in the version 00 format
    */
   public TraceParent {
     if (!FORM.matcher(text).matches()) {
-      throw new IllegalArgumentException("not a traceparent of version 00");
+      throw new IllegalArgumentException("not a valid version 00 traceparent");
     }
     baggage = BAGGAGE.matcher(baggage).matches() ? baggage : "";
   }
 
-  /** A context without baggage. */
+  /** Creates a context without baggage. */
   public TraceParent(String text) {
     this(text, "");
   }

@@ -7,9 +7,9 @@ import java.util.Optional;
 /**
  * The version of Grapevine.
  *
- * <p>Machines have to learn each other's version when nothing else of their protocols matches any
- * more. So it travels in two places whose form must never change: at the start of an invitation,
- * and as the agent of libp2p's Identify.
+ * <p>Peers must be able to learn each other's version even if their protocols are otherwise
+ * incompatible. The version is therefore sent in two places whose format must never change: at the
+ * start of an invitation, and as the agent string of libp2p's Identify protocol.
  */
 public final class Version {
   /**
@@ -22,18 +22,21 @@ public final class Version {
 
   private static final String AGENT_PREFIX = "grapevine/";
 
-  /** The name by which this program introduces itself in Identify. */
+  /** The agent string that this program sends in libp2p's Identify protocol. */
   public static final String AGENT = AGENT_PREFIX + CURRENT;
 
   /**
-   * The optional parts of the protocol that this version has. A later release adds a name for each
-   * new message, and sends that only to peers that announce it.
+   * The optional protocol features that this version supports. A release that adds a message must
+   * add a capability name for it, and send the message only to peers that announce that capability.
    */
   public static final List<String> CAPABILITIES = List.of("take-over");
 
   private Version() {}
 
-  /** Whether a text that another machine has sent is a version, and so is safe to print. */
+  /**
+   * Whether a string received from another peer is a well-formed version, and therefore safe to
+   * print.
+   */
   public static boolean isValid(String version) {
     return version.matches("[\\w.+-]{1,64}");
   }

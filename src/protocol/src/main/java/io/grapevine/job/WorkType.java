@@ -17,12 +17,12 @@ public record WorkType(String name) implements Comparable<WorkType> {
   public WorkType {
     if (!isValid(name)) {
       throw new IllegalArgumentException(
-          "a work type is 1 to 64 lower-case letters, digits, dots and hyphens, such as"
-              + " word-count");
+          "a work type must consist of 1 to 64 lower-case letters, digits, dots and hyphens, such"
+              + " as word-count");
     }
   }
 
-  /** Whether the text is a valid name for a work type. */
+  /** Whether the string is a valid work type name. */
   public static boolean isValid(String name) {
     return NAME.matcher(name).matches();
   }

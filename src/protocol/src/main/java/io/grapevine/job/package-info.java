@@ -4,7 +4,7 @@
  * {@link io.grapevine.job.message.Bid} or a {@link io.grapevine.job.Refusal}. An {@link
  * io.grapevine.job.AttemptId} identifies each attempt, and an {@link io.grapevine.job.Outcome} ends
  * the job. The history consists of {@link io.grapevine.job.JobEvent}s, and {@link
- * io.grapevine.job.Job} is the state after them.
+ * io.grapevine.job.Job} is the state derived from them.
  */
 @NullMarked
 package io.grapevine.job;

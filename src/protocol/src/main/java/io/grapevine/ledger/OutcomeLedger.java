@@ -11,11 +11,12 @@ import java.util.SortedMap;
 import java.util.function.Consumer;
 
 /**
- * Port: the outcomes that one peer has received, in the envelopes that their requesters signed.
- * Safe for use by many threads; queries may block for IO.
+ * Stores the outcomes that a peer has received, in the envelopes that their requesters signed.
+ * Implementations are thread-safe; queries may block on I/O.
  *
- * <p>If a requester states several outcomes for one job, the first one counts. An equal one is not
- * appended again. A different one proves that the requester equivocates: it is appended and marked.
+ * <p>If a requester signs several outcomes for one job, the first one counts. A duplicate is not
+ * appended again. A different outcome proves that the requester is equivocating, so it is appended
+ * and marked as conflicting.
  */
 public interface OutcomeLedger extends AutoCloseable {
   /**
@@ -24,33 +25,42 @@ public interface OutcomeLedger extends AutoCloseable {
    */
   void append(OutcomeEnvelope envelope, Instant receivedAt);
 
-  /** Whether this very envelope was appended lately, so that it need not be checked again. */
+  /** Whether this exact envelope was appended recently, so that it need not be verified again. */
   boolean hasSeen(Bytes envelope);
 
   /**
-   * Sets the subscriber to all entries that are appended from now on, in their order. It is called
-   * on any thread and must return quickly. To be called once, before the first {@link #append}.
+   * Registers the subscriber that receives all subsequently appended entries, in order. The
+   * subscriber may be called on any thread and must return quickly. Call this method once, before
+   * the first {@link #append}.
    */
   void subscribe(Consumer<List<LedgerEntry>> subscriber);
 
   /** A page of entries, the newest first. */
   OutcomePage page(OutcomeQuery query);
 
-  /** The outcome that a requester stated first for a job. */
+  /** Returns the first outcome that the requester signed for the job. */
   Optional<LedgerEntry> find(PeerId requester, JobId job);
 
-  /** Envelopes by their numbers, from this number on. Numbers grow, with gaps. */
+  /**
+   * Returns envelopes keyed by number, starting at {@code from}. Numbers increase but may have
+   * gaps.
+   */
   SortedMap<Long, Bytes> envelopes(long from, int maxCount, int maxBytes);
 
-  /** Number of the first envelope that was received at that time or later, or of the next one. */
+  /**
+   * Returns the number of the first envelope received at or after the given time, or the next
+   * number to be assigned if there is none.
+   */
   long firstSince(Instant time);
 
-  /** The work of each peer, as the requesters state it; the longest run time first. */
+  /**
+   * Returns each peer's work totals as reported by the requesters, sorted by descending run time.
+   */
   List<WorkTotal> totals(WorkRole role);
 
   LedgerStats stats();
 
-  /** Writes what was appended, for a few seconds at most. */
+  /** Flushes the appended outcomes, waiting at most a few seconds. */
   @Override
   void close();
 }

@@ -7,12 +7,12 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Conditions on outcomes. An absent condition matches everything.
+ * A query for outcomes. A filter that is null matches everything.
  *
  * @param before the exclusive upper bound of the sequence numbers; {@code Long.MAX_VALUE} for the
  *     newest
  * @param limit the maximum number of outcomes in the page, 1 to 1 000
- * @param since the earliest time of receipt that matches
+ * @param since the earliest arrival time that matches
  */
 public record OutcomeQuery(
     long before,

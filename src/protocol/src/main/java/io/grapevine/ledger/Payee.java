@@ -3,14 +3,14 @@ package io.grapevine.ledger;
 import io.grapevine.libp2p.peer.PeerId;
 
 /**
- * Who earns the rewards for a worker's jobs. It follows from how the worker was admitted. Only a
- * trusted peer of the deployment can choose its id.
+ * The party that earns the rewards for a worker's jobs. The payee depends on how the worker was
+ * admitted to the network. Only a trusted peer of the deployment can choose its own payee id.
  *
  * @param id the peer id of a machine, or the name that an administrator has given a pool. For the
  *     deployment, it is the worker's attribute {@code pool}, or empty
  */
 public record Payee(Kind kind, String id) {
-  /** The peers that have a cluster's secret, or are instances of an application. */
+  /** The payee for peers that share a cluster's secret, or are instances of one application. */
   public static final Payee DEPLOYMENT = new Payee(Kind.DEPLOYMENT, "");
 
   public enum Kind {
@@ -37,7 +37,7 @@ public record Payee(Kind kind, String id) {
     return kind + ":" + id;
   }
 
-  /** Reads the form of {@link #toText}. */
+  /** Parses the format produced by {@link #toText}. */
   public static Payee parse(String text) {
     String[] parts = text.split(":", 2);
     return new Payee(Kind.valueOf(parts[0]), parts[1]);

@@ -11,8 +11,8 @@ import java.util.SequencedMap;
 
 /**
  * The recent run time of each worker with exponential decay, for the policy {@code FAIR}. At the
- * size limit, the least recently updated worker is evicted. Peer ids cost nothing to create, so
- * work done for this peer is stored separately, where a flood of fake workers cannot evict it.
+ * size limit, the least recently updated worker is evicted. Anyone can generate peer ids cheaply,
+ * so work done for this peer is stored separately, where a flood of fake workers cannot evict it.
  */
 public final class RecentWork {
   private final Duration halfLife;
@@ -39,7 +39,7 @@ public final class RecentWork {
     this.clock = clock;
   }
 
-  /** Counts the work in new entries. */
+  /** Adds the run times from new ledger entries. */
   public synchronized void count(List<LedgerEntry> entries) {
     for (LedgerEntry entry : entries) {
       Receipt receipt = entry.outcome().receipt();
@@ -54,7 +54,7 @@ public final class RecentWork {
     sums.putLast(receipt.worker(), new Sum(before + receipt.usage().runTime().toNanos(), at));
   }
 
-  /** Recent run time of a worker. Cheap, and safe for use by many threads. */
+  /** Returns the recent run time of a worker. Cheap and thread-safe. */
   public synchronized Duration of(PeerId worker) {
     Instant now = clock.instant();
     return Duration.ofNanos((long) (nanos(own, worker, now) + nanos(others, worker, now)));

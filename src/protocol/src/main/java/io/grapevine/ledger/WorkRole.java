@@ -3,14 +3,14 @@ package io.grapevine.ledger;
 import io.grapevine.job.Receipt;
 import io.grapevine.libp2p.peer.PeerId;
 
-/** The side of a job whose work is summed up. */
+/** The role of a peer in a job, by which work totals are grouped. */
 public enum WorkRole {
-  /** Peers that did the work. */
+  /** The peer that did the work. */
   WORKER,
-  /** Peers that asked for it. */
+  /** The peer that requested the work. */
   REQUESTER;
 
-  /** The peer of this role in a receipt. */
+  /** Returns the peer that has this role in the receipt. */
   public PeerId of(Receipt receipt) {
     return this == WORKER ? receipt.worker() : receipt.requester();
   }

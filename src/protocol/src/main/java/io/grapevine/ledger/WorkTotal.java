@@ -5,8 +5,8 @@ import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 
 /**
- * The work of one peer in jobs with a result, as the receipts state it. Dropped entries still
- * count.
+ * One peer's total work on jobs that produced a result, according to the receipts. Entries that
+ * were later removed from the ledger still count.
  *
  * @param peer the worker or the requester
  * @param jobs the number of jobs with a receipt

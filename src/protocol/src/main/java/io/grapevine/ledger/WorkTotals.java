@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The totals of a ledger, of at most {@link #MAX_PEERS} peers in each role. Peer ids cost nothing
- * to make, so peers that appear after the limit is reached are not counted. Safe for use by many
- * threads.
+ * The work totals of a ledger, for at most {@link #MAX_PEERS} peers in each role. Anyone can
+ * generate peer ids cheaply, so peers that appear after the limit is reached are not counted.
+ * Thread-safe.
  */
 public final class WorkTotals {
   /** The maximum number of peers that are counted in each role. */
@@ -22,19 +22,21 @@ public final class WorkTotals {
 
   private final Map<WorkRole, Map<PeerId, WorkTotal>> totals = new EnumMap<>(WorkRole.class);
 
-  /** The youngest job of each requester whose entry was dropped. */
+  /** For each requester, the newest job whose entry was dropped from the ledger. */
   private final Map<PeerId, JobId> dropped = new LinkedHashMap<>();
 
-  /** Adds a total that was stored. */
+  /** Restores a total that was loaded from the store. */
   public synchronized void restore(WorkRole role, WorkTotal total) {
     totals(role).put(total.peer(), total);
   }
 
   /**
-   * Records that an entry was dropped from the ledger. A replay of its outcome would now look new,
-   * so that requester's jobs up to this one are no longer added to the totals.
+   * Records that an entry was dropped from the ledger. A replay of its outcome would now look new
+   * and be counted twice. To prevent that, this job and all older jobs of the same requester are no
+   * longer added to the totals.
    *
-   * @return whether this is the requester's youngest job that was dropped, which has to be stored
+   * @return whether this is the requester's newest dropped job, in which case the caller must
+   *     persist it
    */
   public synchronized boolean dropped(PeerId requester, JobId job) {
     if (!totals(WorkRole.REQUESTER).containsKey(requester) || mayBeDropped(requester, job)) {

@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * An adaptive rate limiter that learns from a service's refusals how fast it may be called.
  *
- * <p>Calls are unlimited until the first refusal, which holds back all of them. After the backoff
- * they are evenly spaced, at slightly less than the rate that the service accepted before it
- * refused. That rate holds for a while and then rises with each call, until the service refuses
- * again or the limit disappears. Not thread-safe.
+ * <p>Calls are unlimited until the first refusal, which blocks all calls for a backoff period.
+ * After the backoff they are evenly spaced, at slightly less than the rate that the service
+ * accepted before it refused. That rate stays constant for a while and then rises with each call,
+ * until the service refuses again or the limit is lifted. Not thread-safe.
  *
  * @param <K> the type of the key that identifies a call
  */
@@ -35,20 +35,22 @@ public final class AdaptiveRateLimit<K> {
   private static final double MARGIN = 1.05;
 
   /**
-   * The window of the first measurement, in multiples of the backoff. It is longer than later ones
-   * because the first calls are slow to arrive. A pace that is too fast costs one more backoff; one
-   * that is too slow costs much more.
+   * The window of the first measurement, in multiples of the backoff. It is longer than later
+   * windows because the first calls take longer to reach the service. Overestimating the rate only
+   * causes one more backoff, whereas underestimating it wastes much more time.
    */
   private static final int FIRST_WINDOW = 3;
 
-  /** How long a new rate stays constant, per accepted call in its measurement. */
+  /**
+   * Each accepted call in the measurement window keeps the new rate constant for this much longer.
+   */
   private static final Duration STEADY_PER_CALL = Duration.ofSeconds(3);
 
   private static final int MAX_STEADY_CALLS = 5;
 
   /**
-   * Each earlier backoff keeps the rate constant for this many more calls, since the limit seems
-   * permanent.
+   * Each earlier backoff keeps the rate constant for this many additional calls, since repeated
+   * backoffs suggest a permanent limit.
    */
   private static final int STEADY_PER_BACKOFF = 4;
 
@@ -82,7 +84,7 @@ public final class AdaptiveRateLimit<K> {
   /**
    * Creates a limiter that does not delay any call yet.
    *
-   * @param usual the interval that the caller keeps anyway; zero if it keeps none
+   * @param usual the interval between calls that the caller already enforces; zero if there is none
    */
   public AdaptiveRateLimit(Duration usual) {
     this.usual = usual;
@@ -106,10 +108,10 @@ public final class AdaptiveRateLimit<K> {
   }
 
   /**
-   * The service has refused a call.
+   * Records that the service refused a call, and starts a backoff.
    *
-   * @param asked the backoff that the service asks for; absent if it names none
-   * @param isLimited whether the call with a key counted towards the same limit
+   * @param asked the backoff that the service requested; null if it requested none
+   * @param isLimited tests whether the call with a given key counted towards the same limit
    */
   public void refused(K key, @Nullable Duration asked, Predicate<K> isLimited, Instant now) {
     Instant began = calls.getOrDefault(key, new Call(now, false)).at();
@@ -124,7 +126,7 @@ public final class AdaptiveRateLimit<K> {
       refusedInterval = wasOpen ? max(interval, usual) : times(interval, 0.5);
     }
     Duration named = asked == null ? RetryDelay.FIRST : max(asked, MIN_BACKOFF);
-    // A service that refuses everything is asked less and less often.
+    // The longer the service has refused every call, the longer the backoff.
     blockedUntil =
         max(blockedUntil, now.plus(max(named, min(closedFor().dividedBy(4), RetryDelay.LONGEST))));
     Duration window = backoffs > 1 ? named : named.multipliedBy(FIRST_WINDOW);
@@ -160,7 +162,7 @@ public final class AdaptiveRateLimit<K> {
     return Duration.ofNanos((long) (time.toNanos() * factor));
   }
 
-  /** The time between two calls; zero if there is no pace. */
+  /** Returns the interval between calls, or zero if calls are not paced. */
   public Duration interval() {
     return interval;
   }
@@ -175,7 +177,7 @@ public final class AdaptiveRateLimit<K> {
     return max(nextAt, blockedUntil);
   }
 
-  /** For how long the service had refused every call at its latest refusal. */
+  /** Returns how long the service had been refusing every call, as of its latest refusal. */
   public Duration closedFor() {
     return Duration.between(closedSince, refusedAt);
   }

@@ -4,8 +4,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * A map of limited size. Above the limit, each new entry removes the oldest one. {@code putLast}
- * makes an entry the newest; {@code put} does not move a known one. Not thread-safe.
+ * A size-limited map that evicts its oldest entry when the limit is exceeded. {@code putLast} makes
+ * an entry the newest, whereas {@code put} does not reorder an existing entry. Not thread-safe.
  */
 public final class BoundedMap<K, V> extends LinkedHashMap<K, V> {
   private final int maxSize;

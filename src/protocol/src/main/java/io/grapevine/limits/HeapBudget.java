@@ -10,12 +10,12 @@ import java.util.concurrent.TimeUnit;
  * share the heap. Thread-safe.
  */
 public final class HeapBudget {
-  /** A quarter of the heap, for texts that are parsed. */
+  /** The budget for parsing documents: a quarter of the maximum heap size. */
   public static final HeapBudget PARSING = ofHeap(4);
 
   /**
-   * The first bytes of each body are exempt from the budget, so that small bodies are never
-   * rejected.
+   * The number of bytes at the start of each request body that are exempt from the budget, so that
+   * small bodies are never rejected.
    */
   private static final int FREE = 8 << 10;
 
@@ -25,7 +25,7 @@ public final class HeapBudget {
   private final Semaphore free;
   private final Duration maxWait;
 
-  /** The memory is not available. The message is for clients. */
+  /** Thrown when the requested memory is not available. The message is suitable for clients. */
   public static final class NoMemoryException extends RuntimeException {
     private final boolean isTemporary;
 
@@ -37,7 +37,7 @@ public final class HeapBudget {
     /** Creates the exception for a budget that is temporarily exhausted. */
     public static NoMemoryException busy() {
       return new NoMemoryException(
-          "This peer is short of memory. Retry later or use another peer.", true);
+          "This peer is low on memory. Retry later or use another peer.", true);
     }
 
     /**
@@ -65,15 +65,16 @@ public final class HeapBudget {
   }
 
   /**
-   * Reserves memory for a text of unlimited size.
+   * Reserves memory for input whose size is not otherwise limited.
    *
-   * @throws NoMemoryException if it is more than the budget, or as {@link #reserveAtMost}
+   * @throws NoMemoryException if the request exceeds the entire budget, or for the same reasons as
+   *     {@link #reserveAtMost}
    */
   public Reserved reserve(long bytes) {
     if (bytes / UNIT > units) {
       throw new NoMemoryException(
-          ("Parsing this needs %s MB of memory, and this peer has %s MB for it. Send less at once,"
-                  + " or give the peer more memory.")
+          ("Parsing this input needs %s MB of memory, but this peer has only %s MB for parsing."
+                  + " Send less data per request, or give the peer more memory.")
               .formatted(bytes >> 20, units / UNIT),
           false);
     }
@@ -81,10 +82,10 @@ public final class HeapBudget {
   }
 
   /**
-   * Reserves memory for a text whose size has a limit already. If the estimate is more than the
-   * budget, the caller gets all of it.
+   * Reserves memory for input whose size is already limited. If the request exceeds the budget, the
+   * entire budget is reserved.
    *
-   * @throws NoMemoryException if the wait is too long, or the thread is interrupted
+   * @throws NoMemoryException if the wait times out, or the thread is interrupted
    */
   public Reserved reserveAtMost(long bytes) {
     int wanted = Math.clamp(bytes / UNIT, 0, units);
@@ -103,7 +104,7 @@ public final class HeapBudget {
     return bytes > 1 << 20 ? units / 4 : 0;
   }
 
-  /** Reserves as {@link #reserveAtMost} does, and waits as long as it takes. */
+  /** Like {@link #reserveAtMost}, but waits without a timeout. */
   public Reserved await(long bytes) throws InterruptedException {
     int wanted = Math.clamp(bytes / UNIT, 0, units);
     if (!free.tryAcquire(wanted)) {
@@ -112,7 +113,7 @@ public final class HeapBudget {
     return new Reserved(wanted);
   }
 
-  /** Memory that is reserved. Safe for use by many threads. */
+  /** A memory reservation, which is released on close. Thread-safe. */
   public final class Reserved implements AutoCloseable {
     private int reserved;
     private boolean isClosed;
@@ -122,8 +123,9 @@ public final class HeapBudget {
     }
 
     /**
-     * Grows the reservation to the size of a body. This never waits, because partly read bodies
-     * could deadlock. A body above 1 MiB must leave a quarter of the budget free for smaller ones.
+     * Grows the reservation to the size of a request body. This never waits, because requests that
+     * each hold part of the budget could deadlock waiting for more. A body above 1 MiB must leave a
+     * quarter of the budget free for smaller ones.
      *
      * @return false if the budget is exhausted or the reservation is closed
      */

@@ -11,7 +11,7 @@ import java.time.Instant;
  */
 public final class RateLimit {
   private final Duration interval;
-  private final Duration pause;
+  private final Duration burstWindow;
 
   /** The time up to which past events have consumed the allowance. */
   private Instant usedUntil = Instant.MIN;
@@ -21,25 +21,30 @@ public final class RateLimit {
    */
   public RateLimit(Duration interval, int burst) {
     this.interval = interval;
-    this.pause = interval.multipliedBy(burst);
+    this.burstWindow = interval.multipliedBy(burst);
   }
 
-  /** A limit with a burst of one second's events. */
+  /**
+   * Creates a limiter that allows the given number of events per second, with a burst of the same
+   * size.
+   */
   public static RateLimit perSecond(int events) {
     return new RateLimit(Duration.ofSeconds(1).dividedBy(events), events);
   }
 
-  /** Counts an event, if it is allowed now. */
+  /** Consumes one token if one is available, and returns whether it did. */
   public boolean tryUse(Instant now) {
     return tryUse(1, now);
   }
 
-  /** Uses several events if there is room for one. Later events then have to wait for the rest. */
+  /**
+   * Consumes {@code events} tokens if at least one is available. Any deficit delays later events.
+   */
   public boolean tryUse(int events, Instant now) {
     if (untilNext(now).isPositive()) {
       return false;
     }
-    usedUntil = max(usedUntil, now.minus(pause)).plus(interval.multipliedBy(events));
+    usedUntil = max(usedUntil, now.minus(burstWindow)).plus(interval.multipliedBy(events));
     return true;
   }
 

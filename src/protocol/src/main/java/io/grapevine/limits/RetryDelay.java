@@ -5,7 +5,7 @@ import static io.grapevine.limits.Comparables.min;
 
 import java.time.Duration;
 
-/** The delays before failed work is tried again. Each is twice as long as the one before. */
+/** Computes the exponentially growing delays before failed work is retried. */
 public final class RetryDelay {
   /** The delay after the first failure. */
   public static final Duration FIRST = Duration.ofSeconds(1);
@@ -18,10 +18,11 @@ public final class RetryDelay {
   private RetryDelay() {}
 
   /**
-   * The delay for work that has hit a rate limit. It grows with the time already waited, so work
-   * that is always refused makes way for other work and is tried only about a hundred times a week.
+   * Returns the delay for work that has hit a rate limit. The delay grows with the time already
+   * waited, so work that is always refused yields to other work and is retried only about a hundred
+   * times a week.
    *
-   * @param waited the time since the work first met a limit
+   * @param waited the time since the work first hit a limit
    */
   public static Duration atLimit(Duration asked, Duration waited, Duration timeLeft) {
     Duration more = min(waited.dividedBy(8), timeLeft.minus(asked).dividedBy(2));
@@ -29,8 +30,8 @@ public final class RetryDelay {
   }
 
   /**
-   * The delay after this many failures. It is at most half of the time that is left, but never
-   * shorter than {@link #FIRST}.
+   * Returns the delay after the given number of failures. It is at most half of the remaining time,
+   * but never shorter than {@link #FIRST}.
    */
   public static Duration after(int failures, Duration timeLeft) {
     Duration usual = FIRST.multipliedBy(1L << Math.clamp(failures - 1L, 0, MAX_DOUBLINGS));

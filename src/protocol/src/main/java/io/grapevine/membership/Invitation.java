@@ -18,24 +18,26 @@ import java.util.Base64;
 import java.util.List;
 
 /**
- * An invitation to the private network, as one line to copy. It is as secret as a password.
+ * An invitation to the private network, encoded as a single line that users can copy. It must be
+ * kept as secret as a password.
  *
  * @param inviter the inviting peer, which is dialled first
- * @param addresses the addresses of the inviter, without its id, at most {@value #MAX_ADDRESSES}
- * @param version the version of Grapevine at the inviter
+ * @param addresses the inviter's addresses without its peer id, at most {@value #MAX_ADDRESSES}
+ * @param version the inviter's Grapevine version
  */
 public record Invitation(
     PreSharedKey key, PeerId inviter, List<Multiaddr> addresses, Ticket ticket, String version) {
 
   /**
-   * What a newcomer redeems at the inviter for a place on the list of members.
+   * The credential that a new machine presents to the inviter in order to be added to the member
+   * list.
    *
-   * @param network the id of the list
+   * @param network the id of the member list
    * @param secret random bytes
-   * @param isPool whether any number of machines can join with it, for as long as its pool exists
+   * @param isPool whether the ticket admits any number of machines for as long as its pool exists
    */
   public record Ticket(Digest network, Digest secret, boolean isPool) {
-    /** The key whose peer id stands for the pool on the list. */
+    /** Returns the key pair whose peer id represents the pool in the member list. */
     public KeyPair poolKey() {
       return KeyPair.fromSeed(secret.toBytes());
     }
@@ -62,7 +64,7 @@ public record Invitation(
     addresses = addresses.stream().limit(MAX_ADDRESSES).toList();
   }
 
-  /** An invitation by this version of Grapevine. */
+  /** Creates an invitation with the current Grapevine version. */
   public Invitation(PreSharedKey key, PeerId inviter, List<Multiaddr> addresses, Ticket ticket) {
     this(key, inviter, addresses, ticket, Version.CURRENT);
   }
@@ -85,7 +87,7 @@ public record Invitation(
     return PREFIX + Base64.getUrlEncoder().withoutPadding().encodeToString(content.toByteArray());
   }
 
-  /** The same invitation with other addresses of the inviter, unless there are none. */
+  /** Returns a copy with the given inviter addresses, or this invitation if the list is empty. */
   public Invitation at(List<Multiaddr> others) {
     List<Multiaddr> bare = others.stream().map(Multiaddr::withoutPeer).toList();
     return bare.isEmpty() ? this : new Invitation(key, inviter, bare, ticket, version);
@@ -106,9 +108,10 @@ public record Invitation(
   }
 
   /**
-   * Reads a line. White space is ignored, since a line may have been wrapped.
+   * Parses an encoded invitation. White space is ignored, since the line may have been wrapped.
    *
-   * @throws MalformedException with a sentence for the reader, if a part of it is missing or wrong
+   * @throws MalformedException if the line is incomplete or invalid; the message is suitable for
+   *     users
    */
   public static Invitation parse(String line) throws MalformedException {
     String text = line.replaceAll("\\s", "");

@@ -19,37 +19,47 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * The members of a network, decided from signed statements whatever their order. Immutable.
+ * The members of a network, derived from a set of signed statements regardless of their order.
+ * Immutable.
  *
- * <p>The founding and each appointment begin a <em>term</em> of an administrator. Terms are read by
- * seniority: first the founder's, then the others in the order of their appointment. So what is
- * valid in a term depends on more senior ones only.
+ * <p>The founding statement and each appointment start an administrator's <em>term</em>. Terms are
+ * evaluated by seniority: first the founder's, then the others in order of appointment. The
+ * validity of a statement therefore depends only on more senior terms.
  *
  * <ul>
- *   <li>Only the founder appoints. An administrator cannot remove a more senior one, or itself.
- *   <li>A removal ends each admission and appointment of its subject that does not name it. So it
- *       wins against what happens at the same time, and a later invitation wins against it.
- *   <li>The removal of an administrator names those of its statements that stay valid, so that it
- *       cannot add any with an earlier date.
- *   <li>An admission replaces those of its subject that it names. Of several that remain, one with
- *       limited {@link Rights} wins. An administrator has all rights.
- *   <li>A pool is admitted like a machine, under a key that comes from its secret. Its machines are
- *       not on the list: each shows a statement that it has signed with that key.
- *   <li>Each term has its own room. A statement that is not valid or does not fit is dropped. If a
- *       later statement makes it valid, it comes again with the list of a peer that has it.
+ *   <li>Only the founder can appoint administrators. An administrator cannot remove itself or a
+ *       more senior administrator.
+ *   <li>A removal revokes every admission and appointment of its subject that does not reference
+ *       the removal. A removal therefore wins over a concurrent admission, but the peer can be
+ *       invited again later.
+ *   <li>The removal of an administrator lists which of that administrator's statements remain
+ *       valid, so that the removed administrator cannot backdate new ones.
+ *   <li>An admission replaces any earlier admissions of the same subject that it references. If
+ *       several admissions remain, one with limited {@link Rights} takes precedence. An
+ *       administrator has all rights.
+ *   <li>A pool is admitted like a machine, under a key derived from its secret. Its machines are
+ *       not on the list: each presents a statement that it has signed with that key.
+ *   <li>Each term has its own size limit. A statement that is invalid or exceeds the limit is
+ *       dropped. If a dropped statement becomes valid later, this peer receives it again from
+ *       another peer's list.
  * </ul>
  */
 public final class MemberList {
-  /** The maximum number of terms over the life of a network, including the founder's. */
+  /**
+   * The maximum number of administrator terms over the life of a network, including the founder's.
+   */
   public static final int MAX_TERMS = 16;
 
   /**
    * The maximum total size of the statements of one term, in bytes. Half is reserved for removals;
-   * the rest holds 380 admissions.
+   * the rest has room for 380 admissions.
    */
   public static final int MAX_TERM_BYTES = 128 << 10;
 
-  /** The number of a founding that has delegates. */
+  /**
+   * The value of {@code Statement.number} that marks the founding statement of a network with
+   * delegates.
+   */
   private static final int WITH_DELEGATES = 1;
 
   private static final Digest NO_TERM = Digest.ofDigest(new byte[Digest.SIZE_BYTES]);
@@ -60,7 +70,7 @@ public final class MemberList {
   /** The valid statements by their ids. */
   private final Map<Digest, Statement> valid = new LinkedHashMap<>();
 
-  /** The founding and the appointments, by seniority. */
+  /** The founding statement and the appointments, ordered by seniority. */
   private final List<Statement> terms = new ArrayList<>();
 
   private final Map<PeerId, List<Statement>> removals = new LinkedHashMap<>();
@@ -71,7 +81,7 @@ public final class MemberList {
   /** Maps each member to a statement that grants its membership. */
   private final Map<PeerId, Statement> members = new LinkedHashMap<>();
 
-  /** The same for each pool. */
+  /** Maps each pool to the statement that admitted it. */
   private final Map<PeerId, Statement> pools = new LinkedHashMap<>();
 
   /**
@@ -90,15 +100,15 @@ public final class MemberList {
       if (ends.isEmpty()) {
         administrators.putIfAbsent(term.subject, term);
       }
-      int room = MAX_TERM_BYTES;
+      int bytesLeft = MAX_TERM_BYTES;
       for (Statement statement : byTerm.getOrDefault(term.id, Set.of())) {
-        if (statement.size() <= room
+        if (statement.size() <= bytesLeft
             && isAllowed(statement)
             && ends.stream().allMatch(removal -> removal.seen.contains(statement.id))) {
           if (!checked.containsKey(statement.id)) {
             statement.requireSignatureOf(term.subject);
           }
-          room -= statement.size();
+          bytesLeft -= statement.size();
           add(statement);
         }
       }
@@ -112,7 +122,7 @@ public final class MemberList {
         .forEach(it -> (it.rights.isPool() ? pools : members).putIfAbsent(it.subject, it));
   }
 
-  /** The admissions that were neither ended nor replaced. */
+  /** Returns the admissions that have been neither revoked nor replaced. */
   private Stream<Statement> admissions() {
     List<Statement> all = valid.values().stream().filter(it -> it.kind == Kind.ADMIT).toList();
     Set<Digest> replaced = new LinkedHashSet<>();
@@ -121,8 +131,8 @@ public final class MemberList {
   }
 
   /**
-   * Whether the author may make this statement. Terms are read by seniority, so at this point
-   * {@code administrators} holds nobody who is junior to the author.
+   * Whether the author is allowed to make this statement. Terms are evaluated by seniority, so at
+   * this point {@code administrators} contains no one junior to the author.
    */
   private boolean isAllowed(Statement statement) {
     return switch (statement.kind) {
@@ -142,7 +152,7 @@ public final class MemberList {
     }
   }
 
-  /** The removals that end an admission or an appointment. */
+  /** Returns the removals that revoke the given admission or appointment. */
   private List<Statement> ends(Statement statement) {
     return removalsOf(statement.subject).filter(end -> !statement.seen.contains(end.id)).toList();
   }
@@ -152,7 +162,7 @@ public final class MemberList {
   }
 
   /**
-   * The list of a new network.
+   * Creates the member list of a new network.
    *
    * @param nonce a random value that distinguishes two networks of one founder
    */
@@ -161,8 +171,9 @@ public final class MemberList {
   }
 
   /**
-   * The list of an application, whose instances share the founder's key. They change with each
-   * deployment and would fill the list, so they are <em>delegates</em> and not on it.
+   * Creates the member list of an application whose instances share the founder's key. The
+   * instances change with every deployment and would fill up the list, so they act as
+   * <em>delegates</em> and are not listed.
    */
   public static MemberList foundForDelegates(KeyPair founder, Digest nonce) {
     return found(founder, WITH_DELEGATES, nonce);
@@ -182,23 +193,23 @@ public final class MemberList {
                   Rights.FULL,
                   Set.of())));
     } catch (MalformedException impossible) {
-      throw new IllegalStateException("a peer's own signature is valid", impossible);
+      throw new IllegalStateException("failed to verify this peer's own signature", impossible);
     }
   }
 
-  /** Whether a peer id is that of a founder which is not a machine, and acts through delegates. */
+  /** Whether the peer id belongs to a founder that is not a machine and acts through delegates. */
   public boolean hasDelegates(PeerId founder) {
     return terms.getFirst().number == WITH_DELEGATES && terms.getFirst().subject.equals(founder);
   }
 
-  /** Signs the statement with which a peer shows that it acts for the founder. */
+  /** Signs the statement that a peer presents to prove that it acts for the founder. */
   public Statement delegate(KeyPair founder, PeerId peer) {
     return Statement.sign(founder, Kind.DELEGATE, id(), 0, NO_TERM, peer, Rights.FULL, Set.of());
   }
 
   /**
-   * Signs the statement with which a machine shows that it has the secret of a pool. It is of no
-   * use to any other.
+   * Signs the statement that a machine presents to prove that it knows a pool's secret. The
+   * statement is valid only for that machine.
    */
   public static Statement poolProof(Invitation.Ticket ticket, PeerId machine) {
     KeyPair pool = ticket.poolKey();
@@ -214,8 +225,8 @@ public final class MemberList {
   }
 
   /**
-   * The pool to which a machine belongs by the statements that it shows, even if that pool was
-   * removed.
+   * Returns the pool to which a machine belongs according to the statements that it presents, even
+   * if that pool was removed.
    *
    * @throws MalformedException if the signature is forged
    */
@@ -242,7 +253,7 @@ public final class MemberList {
     return pool;
   }
 
-  /** Whether an id is that of a pool, even of a removed one. */
+  /** Whether the id belongs to a current or removed pool. */
   public boolean wasPool(PeerId id) {
     return nameOfPool(id).isPresent();
   }
@@ -272,7 +283,8 @@ public final class MemberList {
   }
 
   /**
-   * The peer that a statement makes a delegate in this network; empty for any other statement.
+   * Returns the peer that the statement authorizes as a delegate in this network, or empty for any
+   * other statement.
    *
    * @throws MalformedException if the signature is forged
    */
@@ -292,9 +304,10 @@ public final class MemberList {
   }
 
   /**
-   * The list of the network whose founding comes first among the statements.
+   * Builds the member list of the network defined by the first founding statement in the
+   * collection.
    *
-   * @throws MalformedException if there is no founding, or a signature is forged
+   * @throws MalformedException if there is no founding statement, or a signature is forged
    */
   public static MemberList of(Collection<Statement> statements) throws MalformedException {
     for (Statement statement : statements) {
@@ -303,11 +316,12 @@ public final class MemberList {
         return new MemberList(statement, Map.of(), statements);
       }
     }
-    throw new MalformedException("a list of members lacks its first statement");
+    throw new MalformedException("the member list has no founding statement");
   }
 
   /**
-   * This list with further statements; the same object if they change nothing.
+   * Returns a list that also includes the given statements, or this instance if they change
+   * nothing.
    *
    * @throws MalformedException if a statement that would be valid has a forged signature
    */
@@ -317,10 +331,11 @@ public final class MemberList {
   }
 
   /**
-   * This list with a further member or pool, or with other rights for one.
+   * Returns a list with an additional member or pool, or with new rights for an existing one.
    *
    * @param nonce an unpredictable value, by which {@link #admittedWith} finds the member
-   * @throws MembershipException if the author may not do this, or has no room left
+   * @throws MembershipException if the author is not allowed to do this, or has reached its size
+   *     limit for statements
    */
   public MemberList admit(KeyPair author, PeerId peer, Rights rights, Digest nonce)
       throws MembershipException {
@@ -333,12 +348,15 @@ public final class MemberList {
         Stream.concat(removalsOf(peer), admissions().filter(it -> it.subject.equals(peer))));
   }
 
-  /** This list with a further administrator, the most junior one. Fails like {@link #admit}. */
+  /**
+   * Returns a list with an additional administrator, who becomes the most junior one. Throws for
+   * the same reasons as {@link #admit}.
+   */
   public MemberList appoint(KeyPair founder, PeerId peer, Digest nonce) throws MembershipException {
     return sign(founder, Kind.APPOINT, peer, Rights.FULL, nonce, removalsOf(peer));
   }
 
-  /** This list without a member. Fails like {@link #admit}. */
+  /** Returns a list without the given member. Throws for the same reasons as {@link #admit}. */
   public MemberList remove(KeyPair author, PeerId peer, Digest nonce) throws MembershipException {
     Stream<Statement> stay =
         terms.stream().filter(term -> term.subject.equals(peer)).flatMap(this::signedIn);
@@ -355,7 +373,8 @@ public final class MemberList {
       throws MembershipException {
     Statement term = administrators.get(author.peerId());
     if (term == null) {
-      throw new MembershipException("This machine is not an administrator. Use one that is.");
+      throw new MembershipException(
+          "This machine is not an administrator. Make this change on an administrator.");
     }
     List<Statement> earlier = signedIn(term).toList();
     List<Digest> ids = seen.map(statement -> statement.id).toList();
@@ -365,18 +384,19 @@ public final class MemberList {
     if (bytes > (kind == Kind.REMOVE ? MAX_TERM_BYTES : MAX_TERM_BYTES / 2)
         || (kind == Kind.APPOINT && terms.size() == MAX_TERMS)) {
       throw new MembershipException(
-          "The list of members has no room for this change by this machine. Use another"
-              + " administrator, or begin a new network. Machines that come and go belong in a"
-              + " pool.");
+          "This machine has reached its limit of changes to the member list. Use another"
+              + " administrator, or create a new network. Use a pool for short-lived machines.");
     }
     try {
       MemberList changed = with(List.of(next));
       if (!changed.valid.containsKey(next.id)) {
-        throw new MembershipException("This machine may not do this. Ask the first machine.");
+        throw new MembershipException(
+            "This machine is not allowed to make this change. Make it on the first machine of the"
+                + " network.");
       }
       return changed;
     } catch (MalformedException impossible) {
-      throw new IllegalStateException("a peer's own signature is valid", impossible);
+      throw new IllegalStateException("failed to verify this peer's own signature", impossible);
     }
   }
 
@@ -384,17 +404,17 @@ public final class MemberList {
     return valid.values().stream().filter(statement -> statement.term.equals(term.id));
   }
 
-  /** The id of the network, which is that of its founding. */
+  /** Returns the network id, which is the id of the founding statement. */
   public Digest id() {
     return terms.getFirst().id;
   }
 
-  /** Whether the statements have the founding of another network. */
+  /** Whether the statements include the founding statement of another network. */
   public boolean isForeign(Collection<Statement> statements) {
     return statements.stream().anyMatch(s -> s.kind == Kind.FOUND && !s.id.equals(id()));
   }
 
-  /** All members, with the administrators. */
+  /** Returns all members, including the administrators. */
   public Set<PeerId> members() {
     return Collections.unmodifiableSet(members.keySet());
   }
@@ -404,12 +424,14 @@ public final class MemberList {
     return List.copyOf(administrators.keySet());
   }
 
-  /** The administrator that made a peer a member; empty for the founder and for other peers. */
+  /**
+   * Returns the administrator that admitted a member; empty for the founder and for non-members.
+   */
   public Optional<PeerId> inviterOf(PeerId member) {
     return entryOf(member).map(statement -> valid.get(statement.term)).map(term -> term.subject);
   }
 
-  /** How often each peer was removed, also one that was admitted again. */
+  /** Returns how many times each peer has been removed, including peers that were readmitted. */
   public Map<PeerId, Integer> removalCounts() {
     Map<PeerId, Integer> counts = new LinkedHashMap<>();
     removals.forEach((peer, all) -> counts.put(peer, all.size()));
@@ -421,7 +443,10 @@ public final class MemberList {
     return removals.containsKey(peer) && !members.containsKey(peer);
   }
 
-  /** The peers that were admitted with a nonce, also those that were removed since. */
+  /**
+   * Returns the peers that were admitted with the given nonce, including those that have since been
+   * removed.
+   */
   public List<PeerId> admittedWith(Digest nonce) {
     return valid.values().stream()
         .filter(statement -> statement.kind == Kind.ADMIT && statement.nonce.equals(nonce))
@@ -429,19 +454,26 @@ public final class MemberList {
         .toList();
   }
 
-  /** The valid statements, the founding first. Equal lists give them in the same order. */
+  /**
+   * Returns the valid statements, starting with the founding statement. Equal lists return them in
+   * the same order.
+   */
   public List<Statement> statements() {
     return List.copyOf(valid.values());
   }
 
-  /** The statements that show to any peer of this network that a peer is a member; may be none. */
+  /**
+   * Returns the statements that prove a peer's membership to any other peer of this network; empty
+   * for a non-member.
+   */
   public List<Statement> proofOf(PeerId member) {
     return withTerms(entryOf(member).stream());
   }
 
   /**
-   * The statements that a peer needs before it connects. A removed one learns of its removal. A
-   * member learns which administrators were removed, since one of them may have deceived it.
+   * Returns the statements that a peer must receive before it connects. A removed peer learns of
+   * its removal. A member learns which administrators were removed, since a removed administrator
+   * may have given it false information.
    */
   public List<Statement> newsFor(PeerId peer) {
     return withTerms(

@@ -1,6 +1,8 @@
 package io.grapevine.membership;
 
-/** The network cannot be changed from here; the message says why and what to do. */
+/**
+ * Thrown when this peer cannot make a membership change. The message explains why, and what to do.
+ */
 public final class MembershipException extends Exception {
   private static final long serialVersionUID = 1L;
 

@@ -10,7 +10,7 @@ import java.util.Set;
 /** Invites machines to the private network and removes them. */
 public interface NetworkMembers {
 
-  /** Whether this peer has a private network. */
+  /** Whether this peer belongs to a private network. */
   boolean isPrivate();
 
   /**
@@ -20,58 +20,67 @@ public interface NetworkMembers {
   Set<PeerId> members();
 
   /**
-   * False for a peer that has a shared key or secret, and so can neither be invited nor removed.
+   * Whether the peer joins by invitation. False for a peer that uses a shared key or secret, which
+   * can be neither invited nor removed.
    */
   boolean needsInvitation(PeerId peer);
 
-  /** How often each peer was removed, also one that is a member again. Empty without a list. */
+  /**
+   * Returns how many times each peer has been removed, including peers that were readmitted. Empty
+   * if the network has no member list.
+   */
   Map<PeerId, Integer> removalCounts();
 
   /** The administrators by seniority; empty if the network has no list of members. */
   List<PeerId> administrators();
 
-  /** The administrator that made a peer a member, even if it was removed since. */
+  /**
+   * Returns the administrator that admitted a member, even if that administrator has since been
+   * removed.
+   */
   Optional<PeerId> inviterOf(PeerId member);
 
   /**
-   * An invitation for one machine, valid for a day, or for a pool. That of a pool can be made
-   * again, and then has the current addresses.
+   * Creates an invitation for a single machine, which is valid for a day, or for a pool. A pool's
+   * invitation can be created again to include the current addresses.
    *
-   * @throws MembershipException if the network has no list, or this peer is no administrator
+   * @throws MembershipException if the network has no member list, or this peer is not an
+   *     administrator
    */
   Invitation invite(Rights rights) throws MembershipException;
 
   /**
-   * The ids under which the pools are on the list. Their machines are among the {@link #members}
-   * that this peer has met lately.
+   * Returns the ids of the pools in the member list. A pool's machines appear in {@link #members}
+   * only if this peer has seen them recently.
    */
   Set<PeerId> pools();
 
-  /** What a member or a pool may do; empty for a stranger. Never waits. */
+  /** Returns the rights of a member or pool; empty for a non-member. Never blocks. */
   Optional<Rights> rightsOf(PeerId peer);
 
   /**
-   * Replaces the types of a member or a pool, and its right to children. No types make a machine a
-   * full member.
+   * Sets the work types that a member or pool may run, and whether it may return child jobs. An
+   * empty list of types makes a machine a full member.
    *
-   * @throws MembershipException if this peer is no administrator, or the other one is, or is a
-   *     machine of a pool
+   * @throws MembershipException if this peer is not an administrator, or the given peer is an
+   *     administrator or belongs to a pool
    */
   void setTypes(PeerId peer, List<WorkType> types, boolean mayReturnChildren)
       throws MembershipException;
 
   /**
-   * Makes a member an administrator, unless it is one.
+   * Makes a member an administrator. Does nothing if it already is one.
    *
    * @throws MembershipException if this peer is not the first administrator
    */
   void appoint(PeerId peer) throws MembershipException;
 
   /**
-   * Removes a member: the others disconnect it within a second, or when they are back.
+   * Removes a member. Other peers disconnect from it within a second, or as soon as they are online
+   * again.
    *
-   * @throws MembershipException if this peer is no administrator, or the member is a more senior
-   *     one
+   * @throws MembershipException if this peer is not an administrator, or the member is a more
+   *     senior administrator
    */
   void remove(PeerId peer) throws MembershipException;
 

@@ -6,12 +6,13 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * What an admission allows. A full member may do everything. A worker only gets jobs of its types.
+ * The rights that an admission grants. A full member may do everything, whereas a restricted worker
+ * may only run jobs of its allowed types.
  *
  * @param types the allowed work types, at most {@value #MAX_TYPES}; empty for a full member
  * @param pool the name of a pool, which admits any number of such workers; empty for one machine
- * @param mayReturnChildren whether it may answer a job with children of its types, and so choose
- *     payloads for other machines; always true for a full member
+ * @param mayReturnChildren whether the worker may return child jobs of its types, which lets it
+ *     choose payloads for other machines; always true for a full member
  */
 public record Rights(List<WorkType> types, String pool, boolean mayReturnChildren) {
   public static final int MAX_TYPES = 100;
@@ -19,7 +20,8 @@ public record Rights(List<WorkType> types, String pool, boolean mayReturnChildre
   private static final String CHILDREN = ";children";
 
   /**
-   * @throws IllegalArgumentException with a sentence for the user
+   * @throws IllegalArgumentException if the types or the pool name are invalid; the message is
+   *     suitable for users
    */
   public Rights {
     types = types.stream().distinct().sorted().toList();
@@ -29,8 +31,8 @@ public record Rights(List<WorkType> types, String pool, boolean mayReturnChildre
     }
     if (!pool.isEmpty() && (types.isEmpty() || !WorkType.isValid(pool))) {
       throw new IllegalArgumentException(
-          "A pool needs types, and a name of up to 64 lower-case letters, digits, dots and"
-              + " hyphens.");
+          "A pool needs at least one work type, and a name of up to 64 lower-case letters, digits,"
+              + " dots and hyphens.");
     }
   }
 
@@ -47,8 +49,8 @@ public record Rights(List<WorkType> types, String pool, boolean mayReturnChildre
   }
 
   /**
-   * The form that is signed and stored: the pool, each type behind a comma, and {@code ;children}
-   * for a worker that may return some.
+   * Returns the form that is signed and stored: the pool name, each type preceded by a comma, and
+   * {@code ;children} for a restricted worker that may return child jobs.
    */
   public String toText() {
     return types.stream()
@@ -57,7 +59,7 @@ public record Rights(List<WorkType> types, String pool, boolean mayReturnChildre
   }
 
   /**
-   * Reads the form of {@link #toText}.
+   * Parses the format produced by {@link #toText}.
    *
    * @throws IllegalArgumentException if the text is malformed
    */

@@ -16,8 +16,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What an administrator signed about one peer. It names the statement that made its author an
- * administrator, so it is valid in one network and for one term of its author only. Immutable.
+ * An administrator's signed statement about one peer. It references the statement that made its
+ * author an administrator, so it is valid only in one network and for one term of its author.
+ * Immutable.
  */
 public final class Statement {
   /** What happens to the subject. */
@@ -31,8 +32,8 @@ public final class Statement {
     /** The subject loses its membership, and its role as an administrator if it had one. */
     REMOVE,
     /**
-     * The subject acts for a founder that is not a machine, or for the pool that the nonce names.
-     * It shows this statement, which is never part of the list.
+     * The subject acts for a founder that is not a machine, or for the pool identified by the
+     * nonce. The subject presents this statement itself; it is never added to the member list.
      */
     DELEGATE
   }
@@ -51,20 +52,27 @@ public final class Statement {
    */
   final Digest term;
 
-  /** How many statements of this term the author knew. A restored backup may repeat a number. */
+  /**
+   * The sequence number: how many statements from this term the author knew of when signing. It is
+   * not unique, because an author that is restored from a backup may reuse a number.
+   */
   final int number;
 
-  /** Makes the id unpredictable. An admission has the digest of the invitation's secret here. */
+  /**
+   * A value that makes the id unpredictable. For an admission, it is the digest of the invitation's
+   * secret.
+   */
   final Digest nonce;
 
   final PeerId subject;
 
-  /** What an admission allows. */
+  /** The rights that an admission grants. */
   final Rights rights;
 
   /**
-   * In a removal, the subject's own statements that stay valid. Otherwise the admissions and
-   * removals of the subject that this statement overrules.
+   * The ids of referenced statements. For a removal, these are the subject's own statements that
+   * remain valid. Otherwise they are the subject's admissions and removals that this statement
+   * supersedes.
    */
   final Set<Digest> seen = new LinkedHashSet<>();
 
@@ -90,9 +98,9 @@ public final class Statement {
   }
 
   /**
-   * Reads a statement. {@link MemberList} checks the signature, since it knows the author.
+   * Decodes a statement. The signature is verified by {@link MemberList}, which knows the author.
    *
-   * @throws MalformedException if it is cut or of an unknown kind
+   * @throws MalformedException if the statement is truncated or of an unknown kind
    */
   public static Statement decode(byte[] encoded) throws MalformedException {
     try {
@@ -100,7 +108,7 @@ public final class Statement {
     } catch (BufferUnderflowException
         | IllegalArgumentException
         | IndexOutOfBoundsException broken) {
-      throw new MalformedException("a statement about a member is cut, or of an unknown kind");
+      throw new MalformedException("a membership statement is truncated or of an unknown kind");
     }
   }
 
@@ -129,7 +137,7 @@ public final class Statement {
     try {
       return new Statement(join(content.array(), author.sign(join(DOMAIN, content.array()))));
     } catch (MalformedException impossible) {
-      throw new IllegalStateException("a peer id is readable", impossible);
+      throw new IllegalStateException("failed to decode a newly signed statement", impossible);
     }
   }
 
@@ -138,7 +146,7 @@ public final class Statement {
     if (PublicKey.ofPeer(author)
         .filter(key -> key.verify(join(DOMAIN, content()), signature))
         .isEmpty()) {
-      throw new MalformedException("a statement about a member is not signed by " + author);
+      throw new MalformedException("a membership statement is not signed by " + author);
     }
   }
 

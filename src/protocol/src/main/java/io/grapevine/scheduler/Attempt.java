@@ -23,28 +23,36 @@ final class Attempt {
   final PeerId worker;
   final Slot slot;
 
-  /** The requester that made the award, which is another one after a take-over. */
+  /**
+   * The requester that made the award. After a take-over, this differs from the current requester.
+   */
   final PeerId awardedBy;
 
   final AwardToken token;
   final Instant awardedAt;
 
-  /** Whether the job may wait at the worker, so that nobody else knows whether it has begun. */
+  /**
+   * Whether the worker may hold the job until a slot is free, in which case only the worker knows
+   * whether it has started.
+   */
   final boolean isHeld;
 
-  /** Whether it may go on waiting there. */
+  /** Whether the worker may continue to hold the job. Cleared when the job is recalled. */
   boolean mayWait;
 
   final ProgressThrottle progress = new ProgressThrottle();
   Phase phase = Phase.DIALING;
 
   /**
-   * Whether the payload has been sent. If that was before the confirmation, the worker may start
-   * without the requester knowing.
+   * Whether the payload has been sent. If it was sent before the award was confirmed, the worker
+   * may start without the requester knowing.
    */
   boolean isPayloadSent;
 
-  /** When the worker began, or may have; absent if the attempt does not count as a start. */
+  /**
+   * When the worker started the job, or may have started it; null if the attempt does not count as
+   * started.
+   */
   @Nullable Instant startedAt;
 
   /**
@@ -56,42 +64,50 @@ final class Attempt {
   /** When the requester stops trying to reconnect to a lost worker. */
   Instant giveUpAt = Instant.MAX;
 
-  /** Whether the worker has been out of reach for so long that another one may have the job. */
+  /** Whether the worker has been unreachable for long enough that the job may be reassigned. */
   boolean isOverdue;
 
-  /** When the worker was last heard; the far future before it has confirmed the award. */
+  /**
+   * When the last message from the worker arrived; {@code Instant.MAX} until it confirms the award.
+   */
   Instant heardAt = Instant.MAX;
 
-  /** What the history says of the worker. */
+  /** The contact state that was last recorded in the job's history. */
   Contact contact = Contact.HEARD;
 
-  /** Whether the worker has announced its result, which ends the {@code attemptTimeout}. */
+  /**
+   * Whether the worker has announced its result, after which the {@code attemptTimeout} no longer
+   * applies.
+   */
   boolean isFinished;
 
-  /** Whether the requester had no room when the result was last announced. */
+  /** Whether the requester lacked disk space when the result was last announced. */
   boolean isResultWaiting;
 
-  /** The version of the code that runs it, once its worker has named one. */
+  /** The version of the code that runs the attempt, once the worker has reported it. */
   @Nullable String codeVersion;
 
   /** When the worker last confirmed the award. */
   Instant confirmedAt = Instant.EPOCH;
 
-  /** How the attempt ends if its worker is not reached again. */
+  /** The end reason to record if the worker cannot be reached again. */
   AttemptEnd loss = AttemptEnd.CONNECTION_LOST;
 
-  /** Why the latest dial of a lost attempt failed; empty before the first. */
+  /** The error from the latest failed redial; empty if none has failed. */
   String dialError = "";
 
-  /** How often the connection was restored, and how many dials have failed since. */
+  /**
+   * The number of consecutive reconnections. {@code failedDials} counts the dials that have failed
+   * since the latest loss of contact.
+   */
   int reconnects;
 
   int failedDials;
 
-  /** How the connection was lost or the attempt ended, for people. */
+  /** A human-readable explanation of why the connection was lost or the attempt ended. */
   String detail = "";
 
-  /** Whether its worker has said that it is about to stop. */
+  /** Whether the worker has announced that it is shutting down. */
   boolean isStopAnnounced;
 
   @Nullable AttemptEnd end;
@@ -100,17 +116,17 @@ final class Attempt {
   /** The failure that the worker reported. */
   @Nullable Failure failure;
 
-  /** How long the worker reserves the slot for the next job, by its last message. */
+  /** How long the worker reserves the slot for the next job, according to its last message. */
   Duration slotFor = Duration.ZERO;
 
   enum Phase {
-    /** The requester dials the worker and presents the award. */
+    /** The requester is dialling the worker to send it the award. */
     DIALING,
     /** The worker has the job. */
     RUNNING,
-    /** The worker may have the job, and the requester waits before it dials again. */
+    /** The worker may have the job, and the requester is waiting before it dials again. */
     LOST,
-    /** The worker may have the job, and the requester has presented the award again. */
+    /** The worker may have the job, and the requester has resent the award. */
     REDIALING,
     OVER
   }
@@ -134,13 +150,17 @@ final class Attempt {
     return phase == Phase.LOST || phase == Phase.REDIALING;
   }
 
-  /** Whether it counts towards {@code maxAttempts}. A held job that is lost may never have run. */
+  /**
+   * Whether this attempt counts towards {@code maxAttempts}. A held attempt whose worker was lost
+   * does not count, because it may never have run.
+   */
   boolean isCharged() {
     return startedAt != null && !(isHeld && isLoss(end));
   }
 
   /**
-   * Whether a started attempt that ends like this has lost its worker. A restarted one declines it.
+   * Whether this end reason means that a started attempt lost its worker. {@code DECLINED} counts
+   * because a restarted worker declines to continue the attempt.
    */
   static boolean isLoss(@Nullable AttemptEnd end) {
     return end == AttemptEnd.CONNECTION_LOST
@@ -173,7 +193,7 @@ final class Attempt {
     isFinished |= isResultWaiting;
   }
 
-  /** Gives the worker more time to answer. */
+  /** Extends the attempt's timeouts by the given duration. */
   void postpone(Duration time) {
     heardAt =
         heardAt.equals(Instant.MAX) || contact != Contact.HEARD ? heardAt : heardAt.plus(time);
@@ -181,7 +201,7 @@ final class Attempt {
     giveUpAt = giveUpAt.equals(Instant.MAX) ? giveUpAt : giveUpAt.plus(time);
   }
 
-  /** Notes that the contact with the worker is lost, and until when to dial it again. */
+  /** Records that contact with the worker was lost, and sets the deadline for redialling it. */
   void lost(Instant until, AttemptEnd how, String why) {
     giveUpAt = until;
     loss = how;
@@ -201,7 +221,10 @@ final class Attempt {
     startedAt = how == AttemptEnd.NOT_BEGUN ? null : startedAt;
   }
 
-  /** Whether the receipt is of this attempt. Its digest and its signature were checked before. */
+  /**
+   * Whether the receipt belongs to this attempt. Its digest and signature have already been
+   * verified.
+   */
   boolean isProvenBy(Receipt receipt, PeerId requester) {
     return receipt.attempt().equals(id)
         && receipt.worker().equals(worker)

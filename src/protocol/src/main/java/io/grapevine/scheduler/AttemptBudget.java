@@ -11,14 +11,15 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * All attempts of one job, and the limit on their number. A client limits how often its job is
- * started. An award that a worker declines or does not answer costs no attempt, so a sick worker
- * makes a job wait and does not end it.
+ * Tracks all attempts of one job, and enforces the limit on their number. The client's limit
+ * applies to starts. An award that a worker declines or does not answer is not counted, so an
+ * unhealthy worker delays a job but does not fail it.
  */
 final class AttemptBudget {
   /**
-   * The most awards that cost no attempt, which bounds the history. The backoffs of {@link
-   * RetryBackoff} grow, so workers cannot cause so many within a year.
+   * The maximum number of awards that do not count as attempts, which bounds the size of the
+   * history. Because the delays of {@link RetryBackoff} grow, workers cannot reach this limit
+   * within a year.
    */
   static final int MAX_UNCHARGED = 500;
 
@@ -27,8 +28,8 @@ final class AttemptBudget {
   private final List<Attempt> attempts = new ArrayList<>();
 
   /**
-   * @param forgivesStops whether an attempt is free if its worker has handed it back in order to
-   *     stop
+   * @param forgivesStops whether to exclude attempts that a worker handed back, for example to shut
+   *     down, from the count
    */
   AttemptBudget(int maxStarts, boolean forgivesStops) {
     this.forgivesStops = forgivesStops;
@@ -40,7 +41,7 @@ final class AttemptBudget {
     return attempts;
   }
 
-  /** The attempts that are not over, of which there is usually one at most. */
+  /** Returns the open attempts. There is usually at most one. */
   List<Attempt> open() {
     return attempts.stream().filter(Attempt::isOpen).toList();
   }
@@ -50,7 +51,7 @@ final class AttemptBudget {
   }
 
   Optional<Attempt> first(Predicate<Attempt> condition) {
-    // Each event and each decision of the matching asks this, so it avoids a stream.
+    // Uses a loop instead of a stream, because this runs for every event and matching decision.
     for (Attempt attempt : attempts) {
       if (condition.test(attempt)) {
         return Optional.of(attempt);
@@ -77,7 +78,10 @@ final class AttemptBudget {
         .filter(each -> !forgivesStops || each.end != AttemptEnd.HANDED_BACK);
   }
 
-  /** If exactly one start is left, the worker that has used all the others. */
+  /**
+   * If exactly one start remains and all earlier starts were on the same worker, returns that
+   * worker.
+   */
   Optional<PeerId> onlyWorkerBeforeLastStart() {
     if (attempts.isEmpty() || starts() != maxStarts - 1) {
       return Optional.empty();
@@ -87,8 +91,8 @@ final class AttemptBudget {
   }
 
   /**
-   * Whether a worker has left the next start unmade at or before this time, for example by
-   * declining it.
+   * Whether the worker left an award unstarted, for example by declining it. Only awards that
+   * followed the last counted attempt and ended by the given time are considered.
    */
   boolean hasLeftUnstarted(PeerId worker, Instant time) {
     return attempts.reversed().stream()
@@ -100,7 +104,10 @@ final class AttemptBudget {
                     && !each.endedAt.isAfter(time));
   }
 
-  /** Whether another start would be allowed after the open attempt, even if that is unconfirmed. */
+  /**
+   * Whether the job could be started again after its open attempt. That attempt counts as started
+   * even if it is unconfirmed.
+   */
   boolean hasSpareStart() {
     return starts() + (has(each -> each.isOpen() && each.startedAt == null) ? 1 : 0) < maxStarts;
   }

@@ -16,28 +16,38 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The due jobs that wait in the store. <em>A job stays there until it has a worker</em>, so the
- * size of a backlog costs no memory, and any requester on the store can serve it.
+ * Tracks the due jobs that are waiting in the store. <em>A job stays in the store until it has a
+ * worker</em>, so a large backlog uses no memory, and any requester that shares the store can serve
+ * it.
  *
- * <p>Each {@link Lane} with stored jobs has one entry in the {@link FairQueue}. Priorities, turns,
- * offers and the matching therefore treat a million stored jobs as they would treat them in memory.
- * When it is the lane's turn, the {@link Dispatcher} grants it credit of a worker, and the store
- * awards that many of its first jobs in one transaction.
+ * <p>Each {@link Lane} with stored jobs has one entry in the {@link FairQueue}. Priorities, fair
+ * queuing, offers and matching therefore work the same for a million stored jobs as for jobs in
+ * memory. When it is a lane's turn, the {@link Dispatcher} chooses a worker and decides how many
+ * jobs to send it. The store then awards that many jobs from the head of the lane in one
+ * transaction.
  *
- * <p>For example, a million reports wait and their workers are off. This class holds one lane, and
- * an offer goes out every two seconds. A worker appears and bids eight slots, so eight jobs are
- * claimed. If a report takes a minute, each result causes a claim of one more. If it takes a
- * millisecond, the results that come during one claim pay for the next one together.
+ * <p>For example, a million reports are waiting and their workers are offline. This class holds one
+ * lane, and an offer is published every two seconds. A worker appears and bids eight slots, so
+ * eight jobs are claimed. If a report takes a minute, each result triggers a claim for one more
+ * job. If it takes a millisecond, the slots that are freed during one claim are batched into the
+ * next.
  *
- * <p>The counts are hints, since other requesters claim and add jobs too. A count that is too high
- * costs one empty claim, and one that is too low is corrected by the next look at the store.
+ * <p>The job counts are only hints, since other requesters also claim and add jobs. A count that is
+ * too high causes one empty claim, and a count that is too low is corrected by the next scan of the
+ * store.
  */
 final class Backlog {
 
-  /** A look at the store shows at least this many lanes on average, if it cannot show all. */
-  private static final int LANES_PER_LOOK = 100;
+  /**
+   * The minimum average number of lanes that a scan of the store returns when it cannot return all
+   * of them.
+   */
+  private static final int LANES_PER_SCAN = 100;
 
-  /** The most looks that a missing lane outlasts, which bounds the lanes in memory. */
+  /**
+   * The maximum number of scans from which a lane may be missing before it is dropped, which bounds
+   * the number of lanes in memory.
+   */
   private static final int MAX_AGE = 16;
 
   private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
@@ -59,7 +69,7 @@ final class Backlog {
     return Optional.ofNullable(lanes.get(number)).filter(lane -> fairQueue.has(lane.id));
   }
 
-  /** The lane that has this name in the queue. */
+  /** Returns the lane that has the given id in the fair queue. */
   Lane named(JobId id) {
     return requireNonNull(lanes.get(id.value().getLeastSignificantBits()));
   }
@@ -73,19 +83,19 @@ final class Backlog {
     return lanes.values().stream().mapToInt(lane -> lane.stored).sum();
   }
 
-  /** The number of claims that the store has not answered. */
+  /** Returns the number of claims in flight. */
   int openClaims() {
     return openClaims;
   }
 
-  /** Whether the lane of this job has others, which it must not overtake. */
+  /** Whether the job's lane already contains jobs, which this job must not overtake. */
   boolean hasJobsAhead(JobSpec job) {
     return !lanes.isEmpty() && lanes.containsKey(Lanes.of(job));
   }
 
   // Jobs in the store
 
-  /** This requester has put a due job into the store. */
+  /** Records that this requester has added a due job to the store. */
   void added(JobSpec job) {
     Lane lane = laneOf(Lanes.of(job), job);
     lane.stored++;
@@ -95,9 +105,9 @@ final class Backlog {
   }
 
   /**
-   * Applies a look at the store. A lane is dropped when it is missing twice, because a look may be
-   * older than the job that this requester has just added. Among hundreds of lanes it stays longer,
-   * because each look shows only some of them.
+   * Applies the result of a lane scan. A lane is dropped only after it is missing from two scans,
+   * because a scan may predate a job that this requester has just added. When there are hundreds of
+   * lanes, a missing lane is retained longer, because each scan returns only some of them.
    */
   void seen(List<SchedulerEvent.LanesSeen.Count> counts) {
     for (var count : counts) {
@@ -107,7 +117,7 @@ final class Backlog {
       lane.age = 0;
       update(lane);
     }
-    int maxAge = Math.min(lanes.size() / LANES_PER_LOOK, MAX_AGE);
+    int maxAge = Math.min(lanes.size() / LANES_PER_SCAN, MAX_AGE);
     for (Lane lane : List.copyOf(lanes.values())) {
       if (lane.age++ > maxAge) {
         lane.stored = 0;
@@ -116,14 +126,17 @@ final class Backlog {
     }
   }
 
-  /** Gives a lane its entry in the queue, or takes that away, and forgets a lane without jobs. */
+  /**
+   * Adds, updates or removes the lane's entry in the fair queue, and discards the lane if it has no
+   * jobs.
+   */
   private void update(Lane lane) {
     if (lane.waiting() > 0) {
       if (lane.place == null) {
         lane.place = fairQueue.newPlace(lane.spec());
       }
-      // Only the first job has waited at that place, so a job in memory need not wait for a whole
-      // claim.
+      // Once the first job has a grant, the rest of the lane moves to the back of the queue.
+      // Otherwise jobs in memory would have to wait behind every job of the claim.
       FairQueue.Place next = lane.grants.isEmpty() ? lane.place : fairQueue.newPlace(lane.spec());
       fairQueue.add(lane.id, KindQueue.of(lane.spec()), next, lane.waiting());
     } else {
@@ -136,12 +149,15 @@ final class Backlog {
 
   // Claims
 
-  /** Whether there is room for jobs of this lane, and the store is worth asking. */
+  /**
+   * Whether the lane may be claimed now: the in-memory queue has capacity, and any retry delay has
+   * passed.
+   */
   boolean mayClaim(Lane lane) {
-    return queue.hasRoom() && !effects.now().isBefore(lane.retryAt);
+    return queue.hasCapacity() && !effects.now().isBefore(lane.retryAt);
   }
 
-  /** Adds credit to the next claim of a lane. From now on its jobs count as started. */
+  /** Adds grants to the lane's next claim. The corresponding jobs count as started from now on. */
   void granted(Lane lane, List<Grant> grants) {
     lane.grants.addAll(grants);
     queue.expect(lane.spec(), grants.size());
@@ -156,7 +172,7 @@ final class Backlog {
     effects.add(claim);
   }
 
-  /** A claim that was answered, and the place in the queue at which its jobs have waited. */
+  /** A completed claim, and the queue position at which its jobs were waiting. */
   record Answered(SchedulerEffect.Claim claim, FairQueue.Place place) {}
 
   /** Applies the store's answer to a claim. */
@@ -171,7 +187,7 @@ final class Backlog {
     switch (answer.rest()) {
       case NONE -> lane.stored = lane.addedSinceClaim;
       case MORE, LIMITED -> {
-        // If the count was too low, the claims double until the next look corrects it.
+        // If the count was too low, double the claim size until the next scan corrects the count.
         lane.stored = lane.stored > count ? lane.stored - count : Math.max(1, 2 * count);
         lane.age = 0;
       }

@@ -9,40 +9,40 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The credit that one worker's bid gives beyond its slots, for jobs that the worker holds until a
- * slot is free. Between two runs there is a <em>gap</em>, in which a result travels, an award is
- * stored, and the next payload travels. A worker gets as many further jobs as it finishes in that
- * time, which is Little's law.
+ * Computes how many jobs a worker may prefetch beyond its slots, and hold until a slot is free.
+ * Between two runs there is a <em>gap</em>, in which the result is transferred, an award is stored,
+ * and the next payload is transferred. To hide this latency, a worker gets as many extra jobs as it
+ * can finish during the gap (Little's law).
  *
- * <p>For example, a worker has one slot, and a video takes 2 s to arrive, 3 s to convert and 2 s to
- * return. With two further jobs, one arrives and one returns while the third runs. If the
- * conversion took an hour, the gap would not be worth a held job.
+ * <p>For example, a worker has one slot, and a video takes 2 s to download, 3 s to convert and 2 s
+ * to upload. With two extra jobs, one is downloaded and one is uploaded while the third runs. If
+ * the conversion took an hour, the gap would be too small to justify a held job.
  *
- * <p>Estimates can be wrong, so credit grows only with successes, like the window of TCP in its
- * slow start.
+ * <p>Estimates can be wrong, so credit grows only with successes, like TCP's congestion window
+ * during slow start.
  */
 final class Credit {
-  /** A gap below this part of a run is not hidden. */
+  /** The fraction of a run time below which the gap is too small to justify held jobs. */
   private static final double NEGLIGIBLE = 0.03;
 
   /**
-   * The time of an award varies, and that of a small result is not measured, so an award counts so
-   * many times.
+   * Safety factor for the award latency, which varies and does not include the transfer time of
+   * small results.
    */
   private static final int AWARD_MARGIN = 2;
 
-  /** A kind is short if the median of its latest runs is no longer than this. */
+  /** Jobs count as short if the median of their latest run times does not exceed this value. */
   private static final double SHORT_SECONDS = 0.2;
 
   /**
-   * Up to this size a content shares its stream with others, and its time says nothing about the
-   * link.
+   * The size in bytes up to which content shares a stream with other jobs. The transfer time of
+   * such content says nothing about the link's bandwidth.
    */
   private static final int SMALL_SIZE = SchedulerEffect.SendPayload.MAX_EARLY_SIZE;
 
   /**
-   * The budgets for the payloads and results of held jobs, in bytes. Large contents are on the
-   * disk.
+   * The memory and disk budgets for the payloads and results of held jobs, in bytes. Large content
+   * counts against the disk budget.
    */
   private static final long MEMORY_BUDGET = 8L << 20;
 
@@ -51,41 +51,47 @@ final class Credit {
   private final RunTimes runTimes = new RunTimes();
   private final RunTimes awardTimes = new RunTimes();
 
-  /** The slots that the worker has given to this requester, by its latest bid. */
+  /**
+   * The number of slots that the worker has granted to this requester, according to its latest bid.
+   */
   private int slots = 1;
 
   private Usage latest = new Usage(Duration.ZERO, 0, 0);
 
-  /** The successes since the holding was last stopped. */
+  /** The number of successes since the last call to {@link #stop}. */
   private int successes;
 
-  // These sums over the measured transfers are halved with each new one.
+  // Exponentially decaying sums over the measured transfers; each new transfer halves the old
+  // values.
   private double linkSeconds;
   private double linkBytes;
 
-  /** The slot of the latest success, whose reservation the awards of held jobs quote. */
+  /** The slot used by the latest successful job. Awards of held jobs refer to its reservation. */
   private @Nullable Slot slot;
 
   void granted(int count) {
     slots = Math.max(1, count);
   }
 
-  /** No bid says that slots were taken away, for example by the worker's adaptive limit. */
+  /**
+   * Lowers the slot count. This is needed because no bid is sent when a worker removes slots, for
+   * example through its adaptive limit.
+   */
   void hasAtMost(int count) {
     slots = Math.min(slots, count);
   }
 
-  /** An award became durable and was confirmed after this time. */
+  /** Records how long it took to store an award and have it confirmed. */
   void confirmed(Duration after) {
     awardTimes.add(after.toNanos() / 1e9);
   }
 
   /**
-   * Learns from a success.
+   * Updates the estimates after a successful job.
    *
    * @param seconds the time in seconds from the award to the result
-   * @param mayHaveWaited whether the seconds may include a wait for a slot, so that they can only
-   *     show the link to be faster
+   * @param mayHaveWaited whether {@code seconds} may include waiting for a slot, which makes it
+   *     only an upper bound for the transfer time
    * @return the seconds that the job would have taken with a free slot
    */
   double succeeded(Slot used, Usage usage, double seconds, boolean mayHaveWaited) {
@@ -106,7 +112,7 @@ final class Credit {
     return mayHaveWaited ? Math.min(seconds, run + gap(usage.payloadSize())) : seconds;
   }
 
-  /** Lets the worker hold no more jobs until its next success. */
+  /** Stops prefetching: the worker gets no more held jobs until its next success. */
   void stop() {
     successes = 0;
   }
@@ -126,13 +132,17 @@ final class Credit {
     return latest.payloadSize();
   }
 
-  /** The median follows too late when the jobs become long, so one long run counts at once. */
+  /**
+   * Returns the expected run time in seconds. The median lags when jobs become longer, so the
+   * latest run is used if it was longer.
+   */
   double runSeconds() {
     return Math.max(1e-6, Math.max(runTimes.expected(), latest.runTime().toNanos() / 1e9));
   }
 
   /**
-   * The seconds for which such a payload and a usual result use the link; 0 until that is measured.
+   * Returns the seconds needed to transfer a payload of the given size and a typical result; 0
+   * until a transfer has been measured.
    */
   double transferSeconds(long payloadSize) {
     return linkBytes == 0
@@ -144,14 +154,13 @@ final class Credit {
     return awardTimes.expected() + transferSeconds(payloadSize);
   }
 
-  /** The number of jobs beyond the slots that would hide the gap. */
+  /** Returns the number of jobs beyond the slots that are needed to hide the gap. */
   private int wanted(long payloadSize) {
     double run = runSeconds();
     if (slot == null || gap(payloadSize) < NEGLIGIBLE * run) {
       return 0;
     }
-    // A transfer that is longer than a run makes the link the limit, and further jobs would only
-    // queue for it.
+    // Cap the transfer time: if the link is the bottleneck, more jobs would only queue for it.
     double hidden =
         AWARD_MARGIN * awardTimes.expected() + Math.min(transferSeconds(payloadSize), 2 * run);
     return (int)
@@ -167,53 +176,63 @@ final class Credit {
             (size > Bytes.MAX_PIECE ? DISK_BUDGET : MEMORY_BUDGET) / Math.max(1, size));
   }
 
-  /** Whether so many attempts are more than the worker has slots for. */
+  /** Whether the given number of attempts exceeds the worker's slots. */
   boolean exceeds(int attempts) {
     return attempts > slots;
   }
 
   /**
-   * Whether a held job may take the slot of the last of so many. Awards on streams of their own
-   * overtake each other.
+   * Whether the newest of the given number of attempts may find its slot taken by a held job.
+   * Awards with large payloads use separate streams, so a later award can arrive first and take the
+   * slot.
    */
   boolean isCrowded(int attempts, long payloadSize) {
     return (exceeds(attempts) || payloadSize > SMALL_SIZE) && wanted(payloadSize) > 0;
   }
 
-  /** How many more such jobs the worker may get without a free slot, if it has so many already. */
-  int room(int attempts, long payloadSize) {
+  /**
+   * Returns how many more jobs of this payload size the worker may hold, given its current number
+   * of attempts.
+   */
+  int remaining(int attempts, long payloadSize) {
     int held = Math.min(wanted(payloadSize), 2 * successes * slots);
     return held == 0 || attempts == 0 ? 0 : Math.max(0, slots + held - attempts);
   }
 
   /**
-   * The seconds between two results while the worker has enough to do. Both directions of its link
-   * work at once.
+   * Returns the seconds between consecutive results while the worker is saturated. The link is
+   * assumed to be full duplex.
    */
   private double pace(long payloadSize) {
     return Math.max(Math.max(runSeconds(), 1e-3), transferSeconds(payloadSize) / 2) / slots;
   }
 
   /**
-   * The seconds until the result of one more job, behind so many others. The first of those is
-   * taken to be half done.
+   * Returns the expected seconds until the result of a job that is queued behind the given number
+   * of attempts. The first attempt is assumed to be half done.
    */
   double secondsBehind(int attempts, long payloadSize) {
     return runSeconds() + Math.max(gap(payloadSize), (attempts - slots + 0.5) * pace(payloadSize));
   }
 
-  /** How many further usual jobs the worker can finish within this time, behind so many others. */
+  /**
+   * Returns how many more typical jobs the worker can finish within the given time, after its
+   * current attempts.
+   */
   double jobsWithin(double seconds, int attempts) {
     long size = usualPayloadSize();
     return Math.max(0, Math.ceil((seconds - secondsBehind(attempts, size)) / pace(size)));
   }
 
-  /** Whether the worker is known to work through a queue of its own. */
+  /** Whether the worker is known to have a local queue of held jobs. */
   boolean isHolding(int attempts) {
     return successes > 0 && exceeds(attempts) && wanted(usualPayloadSize()) > 0;
   }
 
-  /** The slot that a held job is said to wait for. There must be {@link #room}. */
+  /**
+   * Returns the slot that the award of a held job refers to. Requires {@link #remaining} to be
+   * positive.
+   */
   Slot slot() {
     Slot used = Objects.requireNonNull(slot);
     return new Slot(used.reservation(), used.origin().afterUse());

@@ -9,16 +9,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
 
-/**
- * Deadlines by key, the earliest first. Equal deadlines are in the order in which they were set.
- */
+/** Deadlines by key, the earliest first. Ties are ordered by when they were set. */
 final class Deadlines<K> {
   private final Map<K, Entry<K>> byKey = new LinkedHashMap<>();
   private final TreeSet<Entry<K>> byTime =
       new TreeSet<>(Comparator.<Entry<K>, Instant>comparing(Entry::at).thenComparing(Entry::order));
   private long nextOrder;
 
-  /** Sets the deadline of a key in place of its earlier one; an empty one removes it. */
+  /** Sets or replaces the deadline of a key. An empty value removes the deadline. */
   void set(K key, Optional<Instant> at) {
     Entry<K> old = byKey.remove(key);
     if (old != null) {
@@ -39,7 +37,7 @@ final class Deadlines<K> {
     return byTime.isEmpty() ? Optional.empty() : Optional.of(byTime.first().at());
   }
 
-  /** Removes and returns the keys whose deadline has come. */
+  /** Removes and returns the keys whose deadlines have been reached. */
   List<K> due(Instant now) {
     List<K> due = new ArrayList<>();
     while (!byTime.isEmpty() && !byTime.first().at().isAfter(now)) {

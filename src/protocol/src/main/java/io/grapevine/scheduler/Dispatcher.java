@@ -47,62 +47,72 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Assigns waiting jobs to free slots, and publishes offers when slots are lacking.
+ * Assigns waiting jobs to free slots, and publishes offers when more slots are needed.
  *
- * <p>There is no auction for each job. An offer asks for capacity for all waiting jobs of one
- * {@link Kind}, which is a work type with its requirements. The slots that workers bid go into the
- * {@link WorkerRegistry} of that kind, and a slot returns there when its job has finished. So a
+ * <p>There is no auction for each job. An offer requests capacity for all waiting jobs of one
+ * {@link Kind}, which is a work type with its requirements. The slots that workers bid are added to
+ * the {@link WorkerRegistry} of that kind, and a slot returns there when its job has finished. So a
  * steady stream of jobs needs hardly any gossip.
  *
  * <p>Whenever a job arrives or a slot appears, {@link #dispatch} makes one pass. It takes the next
  * job in the order of the {@link FairQueue} and lets {@link Matching} choose a worker. If there is
  * none, it skips that job's whole {@link KindQueue} for the rest of the pass, which avoids
- * head-of-line blocking and keeps a pass short however many jobs wait. At the end, each kind that
- * still has unserved jobs gets an offer if one is due (see {@link Offers}).
+ * head-of-line blocking and keeps a pass short however many jobs are waiting. At the end, each kind
+ * that still has unserved jobs gets an offer if one is due (see {@link Offers}).
  *
- * <p>A pass looks only at the kinds that have slots, and at the few whose turn it is to ask for
- * some (see {@link OfferRotation}). Kinds take these turns among others that are as likely to get a
- * bid, so thousands of jobs for machines that are off delay no job for a machine that is on.
+ * <p>A pass examines only the kinds that have slots, and the few that are currently allowed to
+ * publish offers (see {@link OfferRotation}). Kinds are grouped by how likely they are to get a
+ * bid, and take turns only within their group. As a result, thousands of jobs for offline machines
+ * do not delay a job for a machine that is online.
  *
- * <p>Most waiting jobs are in the store, and a {@link Lane} stands for them in the queue. For a
+ * <p>Most waiting jobs are in the store, and a {@link Lane} represents them in the queue. For a
  * lane, the pass chooses a worker and a count, and at its end one claim carries all these {@link
  * Grant}s to the store.
  *
  * <p>For example, 100 scrapes and one job that needs a GPU are waiting, and two workers have bid
  * four slots each for scrapes. The pass awards eight scrapes and skips the other 92 at once. The
- * GPU job finds no slot and causes an offer of its own. From then on, each result frees a slot for
+ * GPU job finds no slot and triggers a separate offer. From then on, each result frees a slot for
  * the next scrape.
  */
 final class Dispatcher {
-  /** Clients can make up any number of kinds, so above this number idle registries are evicted. */
+  /**
+   * The number of registries above which idle ones are evicted. Clients can create any number of
+   * kinds.
+   */
   static final int MAX_KINDS = 1_000;
 
-  /** The most registries that are examined for eviction when a new one is added. */
-  private static final int MAX_LOOKS = 16;
+  /** The maximum number of registries that are examined for eviction when a new one is added. */
+  private static final int MAX_EVICTION_CHECKS = 16;
 
-  /** The reliability is remembered for so many pairs of a type and a worker. */
+  /** The maximum number of (worker, work type) pairs whose reliability is tracked. */
   private static final int MAX_RELIABILITIES = 10_000;
 
-  /** Answers are accepted for this many of the latest offers. */
+  /** The number of most recent offers for which responses are accepted. */
   private static final int MAX_OFFERS = 10_000;
 
   /**
-   * How many ring positions the start of the sample moves per second. It goes round the ring in
-   * about three hours, so every worker gets its turn, and few connections are new: among 3 000, one
-   * in three seconds.
+   * The number of ring positions by which the start of the sample moves per second. It circles the
+   * ring in about three hours, so every worker is eventually sampled while few new connections are
+   * needed: about one every three seconds with 3 000 workers.
    */
   private static final int SAMPLE_DRIFT = 100;
 
-  /** Under a rate limit, a job keeps its turn this long while its workers have yet to answer. */
+  /**
+   * How long a job of a rate-limited type keeps its place at the head of the queue while it waits
+   * for responses to its offer.
+   */
   private static final Duration ANSWER_TIME = Duration.ofMillis(500);
 
-  /** How long a kind may ask for slots while others wait to do so. */
+  /** How long a kind may publish offers while other kinds wait for their turn. */
   private static final Duration TURN_LENGTH = Duration.ofSeconds(1);
 
-  /** The most kinds that ask for their first slot at once, if they can expect one. */
+  /**
+   * The maximum number of kinds in one rotation that may publish offers concurrently. Only kinds
+   * without any slot are in a rotation.
+   */
   private static final int MAX_ASKING = 32;
 
-  /** After this time, the report that an offer was published counts as lost. */
+  /** Timeout for gossip to confirm that an offer was published. */
   private static final Duration MAX_REPORT_TIME = Duration.ofSeconds(10);
 
   private final PeerId self;
@@ -119,7 +129,7 @@ final class Dispatcher {
   private final BiConsumer<JobId, Grant> awarder;
   private final RandomGenerator random;
 
-  /** The lanes that have got credit in the current pass. */
+  /** The lanes that received grants in the current pass. */
   private final Set<Lane> granted = new LinkedHashSet<>();
 
   private final SequencedMap<Kind, WorkerRegistry> registries = new LinkedHashMap<>();
@@ -127,7 +137,7 @@ final class Dispatcher {
   private final Map<Long, Asked> offers = new BoundedMap<>(MAX_OFFERS);
   private long latestOffer;
 
-  /** The times of the offers that gossip has not yet reported as published. */
+  /** The creation time of each offer whose publication gossip has not yet confirmed. */
   private final Map<Long, Instant> unreported = new LinkedHashMap<>();
 
   private final OfferRotation likely = new OfferRotation(MAX_ASKING, TURN_LENGTH);
@@ -136,7 +146,7 @@ final class Dispatcher {
       new OfferRotation(MAX_ASKING / 2, TURN_LENGTH.multipliedBy(4));
   private final List<OfferRotation> rotations = List.of(likely, possible, unlikely);
 
-  /** The kinds that the next pass looks at. */
+  /** The kinds that the next pass will examine. */
   private final Set<Kind> watched = new LinkedHashSet<>();
 
   /** When the next pass is due if no event triggers one; {@code Instant.MAX} if none is needed. */
@@ -144,7 +154,10 @@ final class Dispatcher {
 
   private boolean isDue;
 
-  /** The latest pass that could make offers. A slow store stops them for one turn at most. */
+  /**
+   * The time of the latest pass that was allowed to publish offers. A slow store suspends offers
+   * for at most {@link #TURN_LENGTH}.
+   */
   private Instant caughtUpAt = Instant.EPOCH;
 
   /**
@@ -200,11 +213,13 @@ final class Dispatcher {
     return startBudgets.of(job.spec()).allowsStart();
   }
 
-  /** The workers for a kind of job. */
+  /** Returns the worker registry for a kind of job, creating it if necessary. */
   WorkerRegistry registry(Kind kind) {
-    for (int looks = 0;
-        registries.size() >= MAX_KINDS && !registries.containsKey(kind) && looks < MAX_LOOKS;
-        looks++) {
+    for (int checks = 0;
+        registries.size() >= MAX_KINDS
+            && !registries.containsKey(kind)
+            && checks < MAX_EVICTION_CHECKS;
+        checks++) {
       Map.Entry<Kind, WorkerRegistry> oldest = registries.pollFirstEntry();
       if (fairQueue.size(oldest.getKey()) > 0 || oldest.getValue().isInUse(effects.now())) {
         registries.putLast(oldest.getKey(), oldest.getValue());
@@ -220,12 +235,15 @@ final class Dispatcher {
 
   // Events
 
-  /** Asks for a new pass, because a job has begun to wait or a slot may have become free. */
+  /** Requests a new pass, because a job has started waiting or a slot may have become free. */
   void changed() {
     isDue = true;
   }
 
-  /** Lets the kinds that wait for a rate limit compete for its new starts. */
+  /**
+   * Makes the next pass examine the rate-limited kinds, because their start budgets may have been
+   * refilled.
+   */
   void startBudgetsChanged() {
     unlikely.kinds().stream()
         .filter(kind -> startBudgets.hasRateLimit(kind.type()))
@@ -268,7 +286,7 @@ final class Dispatcher {
     }
   }
 
-  /** Notes how many peers an offer has reached, and returns the job for which it was made. */
+  /** Records how many peers an offer reached, and returns the job that triggered the offer. */
   Optional<JobId> published(long offer, int recipients, int subscribers) {
     unreported.remove(offer);
     changed();
@@ -291,7 +309,10 @@ final class Dispatcher {
     return Optional.of(dueAt).filter(Instant.MAX::isAfter);
   }
 
-  /** Awards all jobs for which there is a good slot, and asks for slots for the others. */
+  /**
+   * Awards every job for which there is a suitable slot, and publishes offers for the remaining
+   * jobs.
+   */
   void dispatch(Instant now) {
     if (!isDue && now.isBefore(dueAt)) {
       return;
@@ -304,7 +325,8 @@ final class Dispatcher {
     Map<Kind, JobId> unserved = new LinkedHashMap<>();
     Set<Kind> rivals = new LinkedHashSet<>();
     for (Kind kind : watched) {
-      // A kind that can start nothing now needs no place in the order of the others.
+      // A kind that cannot start any job now does not compete with the others, so it is served
+      // separately.
       if (free(kind, now) > 0 || startBudgets.hasRateLimit(kind.type())) {
         rivals.add(kind);
       } else {
@@ -315,9 +337,10 @@ final class Dispatcher {
     fairQueue.release();
     List.copyOf(granted).forEach(lane -> claim(lane, true, now));
     watched.stream().filter(kind -> fairQueue.size(kind) == 0).forEach(this::satisfied);
-    // A kind without slots needs no look until it gets a job or an answer, or its offer is due.
+    // A kind without slots need not be examined again until it gets a job or a response, or its
+    // next offer is due.
     asking().forEach(watched::remove);
-    dueAt = min(dueAt, matching.lookAgainAt());
+    dueAt = min(dueAt, matching.recheckAt());
     if (mayAsk) {
       caughtUpAt = now;
       unserved.forEach((kind, job) -> ask(kind, Math.max(1, fairQueue.size(kind)), job, now));
@@ -329,8 +352,8 @@ final class Dispatcher {
   }
 
   /**
-   * Whether this peer has yet to catch up with its offers, or with the claims for their slots.
-   * Without this back-pressure, a slow peer would read each bid only after it has expired.
+   * Whether too many offers or claims are still in flight. Without this back-pressure, a slow peer
+   * would read each bid only after it has expired.
    */
   private boolean isBehind(Instant now) {
     unreported.values().removeIf(at -> now.isAfter(at.plus(MAX_REPORT_TIME)));
@@ -341,7 +364,7 @@ final class Dispatcher {
   private void chooseWatched(boolean mayAsk, Instant now) {
     watched.addAll(fairQueue.takeTouched());
     if (mayAsk && !now.isBefore(unlikely.nextChange())) {
-      // A worker may have come, or a pause may have ended.
+      // Re-examine these kinds, because a worker may have joined or a queue may have been resumed.
       watched.addAll(unlikely.kinds());
     }
     asking()
@@ -373,8 +396,8 @@ final class Dispatcher {
   }
 
   /**
-   * A kind that no announcement fits may still get a bid, because handlers add attributes of their
-   * own.
+   * Chooses the rotation by how likely the kind is to get a bid. A kind that matches no
+   * announcement may still get one, because handlers can add attributes.
    */
   private OfferRotation rotationFor(Kind kind, WaitingJob first, Instant now) {
     if (!isAllowed(first) || !mayGetBids(kind, now)) {
@@ -387,7 +410,10 @@ final class Dispatcher {
     return rotations.stream().flatMap(rotation -> rotation.asking().stream());
   }
 
-  /** While kinds queue for their turns, offers are not repeated quickly. */
+  /**
+   * Returns when the kind's next offer is due. While other kinds are waiting for their turn, this
+   * kind publishes at most one offer per turn.
+   */
   private Instant nextOffer(Kind kind) {
     Offers own = registry(kind).offers();
     Instant due = own.due(Math.max(1, fairQueue.size(kind)));
@@ -404,7 +430,7 @@ final class Dispatcher {
     int announced = capable.applyAsInt(kind.type());
     WorkerRegistry registry = registry(kind);
     return (announced > 0 || !registry.workers().isEmpty())
-        && !registry.offers().areInVain(announced, now);
+        && !registry.offers().haveGoneUnanswered(announced, now);
   }
 
   /** The number of jobs of a kind that the workers could take now. */
@@ -415,7 +441,7 @@ final class Dispatcher {
   }
 
   /**
-   * Serves some kinds in the order of the queue.
+   * Dispatches the jobs of the given kinds in queue order.
    *
    * @param unserved the map that receives the first job of each kind that found no slot
    */
@@ -431,11 +457,12 @@ final class Dispatcher {
       if (!isAllowed(job)) {
 
         stopped.add(kind.type());
-      } else if (job instanceof Lane lane && lane.room() == 0) {
-        // The lane keeps its turn until the store has answered its claim.
+      } else if (job instanceof Lane lane && lane.remainingClaimSize() == 0) {
+        // Jobs behind this lane must wait until the store has answered the lane's claim.
         claiming.add(kind);
       } else if (!isBehind && queue.mayStart(id)) {
-        // Held jobs take each slot that becomes free, so they would starve a job that needs one.
+        // If an earlier job found no slot, do not let workers hold later jobs. Those would take
+        // every slot that becomes free, and starve the earlier job.
         if (start(id, job, !unserved.containsKey(kind), now)) {
           continue;
         }
@@ -447,7 +474,8 @@ final class Dispatcher {
         fairQueue.queueOf(id).ifPresent(fairQueue::skip);
       }
       boolean isUnserved = id.equals(unserved.get(kind));
-      // Otherwise all starts of a rate would go to the jobs whose workers or rows come sooner.
+      // Hold back the remaining jobs of this work type. Otherwise whichever jobs get their bids or
+      // claims first would use up the rate limit, regardless of queue order.
       if (hasRateLimit && (claiming.contains(kind) || (isUnserved && awaitsAnswers(kind, now)))) {
         stopped.add(kind.type());
       }
@@ -468,7 +496,10 @@ final class Dispatcher {
     return true;
   }
 
-  /** Gives credit to a job or a lane. Returns false if it has to wait. */
+  /**
+   * Assigns a worker to a job, or to the first jobs of a lane. Returns false if the job or lane has
+   * to wait.
+   */
   private boolean start(JobId id, WaitingJob job, boolean mayBeHeld, Instant now) {
     Choice choice =
         job instanceof Lane lane && !backlog.mayClaim(lane)
@@ -483,7 +514,7 @@ final class Dispatcher {
   }
 
   /**
-   * Free slots are matched one by one. Credit beyond them is divided evenly among lanes and
+   * Grants a lane one free slot at a time. Credit for held jobs is divided evenly among lanes and
    * workers.
    */
   private void grantTo(Lane lane, Choice choice, Instant now) {
@@ -494,8 +525,8 @@ final class Dispatcher {
         Math.min(
             fairQueue.partOf(kind, worker.holds(lane.spec())),
             lane.waiting() / registry.workers().size());
-    int room = Math.min(lane.room(), queue.roomForActive(lane.spec()));
-    int count = worker.free(now) > 0 ? 1 : Math.clamp(even, 1, room);
+    int maxCount = Math.min(lane.remainingClaimSize(), queue.remainingActiveCapacity(lane.spec()));
+    int count = worker.free(now) > 0 ? 1 : Math.clamp(even, 1, maxCount);
     while (count > 1
         && !matching.isHeldInTime(lane, worker, count, registry, fairQueue.size(kind), now)) {
       count /= 2;
@@ -503,7 +534,8 @@ final class Dispatcher {
     backlog.granted(lane, grant(lane, choice, count, now));
     startBudgets.started(lane.spec(), count);
     granted.add(lane);
-    // Only the scheduler can pace the starts at a throttled worker.
+    // The worker is throttled, so claim the jobs without awarding them. Unlike the store, the
+    // scheduler can space out their starts.
     if (registry.throttle().isLimited(worker.id(), now)) {
       claim(lane, false, now);
     }
@@ -525,20 +557,25 @@ final class Dispatcher {
             lane.number, self, lane.spec(), List.copyOf(lane.grants), awards, limit));
   }
 
-  /** Takes back the credit of a claim that the store has given to no job. */
+  /** Releases a grant that the store did not use for any job in the claim. */
   void release(SchedulerEffect.Claim claim, Grant grant, Instant now) {
     registry(Kind.of(claim.sample())).release(grant, now);
     startBudgets.started(claim.sample(), -1);
   }
 
-  /** Credit for a new job, if a slot is ready and no other job competes for it or for its rate. */
+  /**
+   * Returns a grant for a new job if a slot is available and no other job competes for that slot or
+   * for a rate limit.
+   */
   Optional<Grant> grantIfAlone(JobSpec job, Instant now) {
     boolean isAlone =
         waiting(job) == 0 && !startBudgets.of(job).hasRateLimit() && !backlog.hasJobsAhead(job);
     return isAlone ? grantOutOfTurn(() -> job, now) : Optional.empty();
   }
 
-  /** Credit for a job that need not wait for a turn; empty if no worker should have it now. */
+  /**
+   * Returns a grant for a job that bypasses the queue order; empty if no worker should get it now.
+   */
   Optional<Grant> grantOutOfTurn(WaitingJob job, Instant now) {
     JobId id = job.spec().id();
     return isAllowed(job) && queue.mayStart(id)
@@ -550,7 +587,7 @@ final class Dispatcher {
     KnownWorker worker = choice.worker();
     WorkerRegistry registry = registry(Kind.of(job.spec()));
     boolean isFree = worker.free(now) > 0;
-    // Jobs that the worker holds already may take a slot that seems to be free.
+    // Jobs that the worker already holds may take a slot that appears to be free.
     boolean isHeld = !isFree || (mayBeHeld(job) && worker.isCrowded(job.spec()));
     List<ScoredBid> bids =
         isFree
@@ -603,7 +640,10 @@ final class Dispatcher {
                     : Optional.empty());
   }
 
-  /** The workers as the decision saw them: the chosen one, then the others by expected time. */
+  /**
+   * Returns a snapshot of the workers considered for an award: the chosen one first, then the
+   * others by expected completion time.
+   */
   private List<ScoredBid> bids(
       WaitingJob job, WorkerRegistry registry, KnownWorker chosen, Instant now) {
     Set<KnownWorker> eligible = new LinkedHashSet<>(matching.eligible(job, registry, now));
@@ -634,17 +674,17 @@ final class Dispatcher {
     OptionalInt start = workers.isEmpty() ? OptionalInt.of(sampleStart(now)) : OptionalInt.empty();
     Sample sample = registry(kind).offers().ask(count, capable.applyAsInt(kind.type()), start, now);
     registry(kind).forgetOutside(sample, now);
-    // The clock may have been set back, but ids never repeat.
+    // Offer ids must stay unique even if the clock is set back.
     latestOffer = Math.max(latestOffer + 1, now.toEpochMilli() * 1_000);
     offers.put(latestOffer, new Asked(kind, first, now, null));
     unreported.put(latestOffer, now);
-    int told = Math.min(count, Offer.MAX_JOBS);
+    int jobCount = Math.min(count, Offer.MAX_JOBS);
     Offer offer =
         new Offer(
             latestOffer,
             kind.type(),
             self,
-            told,
+            jobCount,
             fairQueue.highestPriority(kind),
             sample,
             kind.requirements(),
@@ -652,7 +692,10 @@ final class Dispatcher {
     effects.add(new SchedulerEffect.PublishOffer(offer));
   }
 
-  /** Each requester has its own part of the ring, and uses it for all kinds of jobs. */
+  /**
+   * Returns the start of this requester's sample. Each requester has its own arc of the ring, and
+   * uses it for all kinds of jobs.
+   */
   private int sampleStart(Instant now) {
     return Math.floorMod(Sample.position(self) + now.getEpochSecond() * SAMPLE_DRIFT, Sample.RING);
   }
@@ -674,12 +717,12 @@ final class Dispatcher {
 
   // Queries
 
-  /** The number of jobs of this one's kind that wait for credit. */
+  /** Returns the number of waiting jobs that have the same kind as the given job. */
   int waiting(JobSpec job) {
     return fairQueue.size(Kind.of(job));
   }
 
-  /** The workers that were in quarantine when they were last asked for jobs. */
+  /** Returns the workers that were in quarantine when they were last available. */
   Set<Quarantine> quarantines() {
     Set<Quarantine> found = new LinkedHashSet<>();
     registries.forEach(
@@ -691,12 +734,15 @@ final class Dispatcher {
     return found;
   }
 
-  /** Whether a kind that can expect a bid has to let other kinds make their offers first. */
+  /** Whether a kind that may get a bid is waiting for its turn to publish offers. */
   boolean waitsToOffer(Kind kind) {
     return likely.isWaiting(kind) || possible.isWaiting(kind);
   }
 
-  /** Whether peers announce the type of a job, and have not been asked for it lately. */
+  /**
+   * Whether peers announce the job's work type, but no offer for its kind has been published
+   * recently.
+   */
   boolean hasUnaskedWorkers(JobSpec job, Instant now) {
     Kind kind = Kind.of(job);
     return capable.applyAsInt(job.type()) > 0

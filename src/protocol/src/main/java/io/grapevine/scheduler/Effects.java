@@ -11,11 +11,11 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Collects the effects of the current event, and numbers the writes among them. */
+/** Collects the effects of the current event, and assigns sequence numbers to the writes. */
 final class Effects {
   private final int maxWrites;
 
-  /** The number of writes of each job that the store has not answered. */
+  /** The number of pending writes per job. */
   private final Map<JobId, Integer> unanswered = new LinkedHashMap<>();
 
   private List<SchedulerEffect> effects = new ArrayList<>();
@@ -48,13 +48,13 @@ final class Effects {
     effects.add(effect);
   }
 
-  /** Adds the write of an entry; returns its number. */
+  /** Adds an effect that writes a history entry, and returns the write's sequence number. */
   long write(JobEvent event, @Nullable Content result) {
     add(new SchedulerEffect.Write(nextWrite(event.job()), event, result));
     return latestWrite;
   }
 
-  /** Adds the write that returns a job to the store; returns its number. */
+  /** Adds an effect that returns a job to the store, and returns the write's sequence number. */
   long giveBack(JobId job, Duration pause) {
     add(new SchedulerEffect.GiveBack(nextWrite(job), job, pause));
     return latestWrite;
@@ -66,13 +66,13 @@ final class Effects {
     return ++latestWrite;
   }
 
-  /** The store has answered one write of this job. */
+  /** Records that one of the job's writes has completed or failed. */
   void answered(JobId job) {
     unwritten--;
     unanswered.computeIfPresent(job, (_, count) -> count == 1 ? null : count - 1);
   }
 
-  /** Whether a write of this job waits for the store. */
+  /** Whether the job has a pending write. */
   boolean isWriting(JobId job) {
     return unanswered.containsKey(job);
   }
@@ -81,7 +81,7 @@ final class Effects {
     return unwritten;
   }
 
-  /** Whether too many writes wait for the store. */
+  /** Whether the number of pending writes has reached its limit. */
   boolean isBehind() {
     return unwritten >= maxWrites;
   }

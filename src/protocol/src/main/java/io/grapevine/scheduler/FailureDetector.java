@@ -18,46 +18,53 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Keeps in touch with the workers of one job, and decides when to give one up. It dials, renews the
- * lease at each heartbeat, and reconnects when a connection breaks. Its only verdict is a {@link
- * Loss}; what follows from that is up to {@link JobAttempts}.
+ * Monitors the workers of one job, and decides when a worker is lost. It dials the worker, renews
+ * the lease on each heartbeat, and reconnects when a connection breaks. It only reports a {@link
+ * Loss}; {@link JobAttempts} decides how to handle it.
  *
- * <p>A lost connection is not a lost job, because the worker keeps working and keeps its result. So
- * an attempt goes through these phases:
+ * <p>Losing a connection does not lose the job, because the worker continues to run it and retains
+ * the result. An attempt therefore goes through these phases:
  *
  * <pre>
  * DIALING --confirmed--&gt; RUNNING --connection breaks--&gt; REDIALING &lt;--delay--&gt; LOST
  *                           ^-----------confirmed-----------'
  * </pre>
  *
- * <p>For example, the Wi-Fi of a worker drops for 200 ms. The requester presents the same award
- * again at once, and that dial fails. After a delay of 250 ms the next one succeeds, the worker
- * confirms that it still runs the attempt, and the history of the job shows nothing of it.
+ * <p>For example, the Wi-Fi of a worker drops for 200 ms. The requester immediately redials to
+ * resend the award, but that dial fails. The next dial succeeds 250 ms later, and the worker
+ * confirms that it is still running the attempt. The interruption does not appear in the job's
+ * history.
  *
- * <p>All jobs have the same patience. A worker may be silent for one lease, or for a tenth of the
- * time that the attempt has run if that is more. After that the attempt is <em>overdue</em>: the
- * job asks for a slot elsewhere, but its worker is still dialled, and carries on if it answers
- * before another one has a slot. A worker that closes its connection and cannot be reached for a
- * second has most likely died, so it is overdue at once. The timeouts of the attempt and of the job
- * limit every wait.
+ * <p>The same silence timeout applies to all jobs. A worker may be silent for one lease, or for a
+ * tenth of the time that the attempt has run if that is longer. After that the attempt is
+ * <em>overdue</em>: the job requests a slot elsewhere, while the requester keeps dialling the
+ * silent worker. The attempt continues if that worker responds before another one provides a slot.
+ * A worker that closes its connection and cannot be reached for a second has most likely died, so
+ * it is overdue immediately. The timeouts of the attempt and of the job limit every wait.
  *
- * <p>A job that may not start again has nowhere to move. It waits for at least a minute, and then
- * fails.
+ * <p>A job that may not be started again cannot fail over. It waits at least a minute for its
+ * worker, and then fails.
  */
 final class FailureDetector {
-  /** The longest search after a restart for the worker of an at-most-once job. */
+  /** The maximum time spent redialling the worker of an at-most-once job after a restart. */
   private static final Duration MAX_SEARCH = Duration.ofMinutes(10);
 
-  /** The least patience of a job that may not start again. */
-  private static final Duration LAST_START_PATIENCE = Duration.ofMinutes(1);
+  /** The minimum silence timeout for a job that may not be started again. */
+  private static final Duration MIN_LAST_START_TIMEOUT = Duration.ofMinutes(1);
 
-  /** A worker may be silent for the time that it has worked, divided by this. */
-  private static final int PATIENCE_PARTS = 10;
+  /** A worker may be silent for the attempt's elapsed run time divided by this value. */
+  private static final int RUN_TIME_DIVISOR = 10;
 
-  /** The number of leases for a worker that is only overloaded. */
+  /**
+   * The maximum number of lease periods to wait for a worker that appears to be overloaded rather
+   * than dead.
+   */
   private static final int MAX_LEASES = 4;
 
-  /** A silence of so many leases is told to clients. By then a usual fail-over has happened. */
+  /**
+   * The number of lease periods of silence after which clients are notified. A normal fail-over
+   * completes before then.
+   */
   private static final int LEASES_UNTIL_SILENT = 2;
 
   private final JobSpec spec;
@@ -72,21 +79,22 @@ final class FailureDetector {
   /** When a worker of this job last confirmed or sent a heartbeat. */
   private Instant heardAt = Instant.EPOCH;
 
-  /** How often the job has been resumed, which is the fencing token towards its workers. */
+  /**
+   * The number of times that the job has been resumed, which is sent to workers as a fencing token.
+   */
   private int takeOvers;
 
   /**
-   * The verdict that an attempt has to end without a result.
+   * The decision that an attempt must end without a result.
    *
    * @param mayHaveStarted whether the worker may have begun the work
    */
   record Loss(Attempt attempt, AttemptEnd end, String detail, boolean mayHaveStarted) {}
 
   /**
-   * @param clock a function that gives the time of the event that the scheduler is handling
-   * @param deadline a function that gives the end of the job's time, which limits every wait
-   * @param mayStartAgain a function that tells whether the work could be repeated if its open
-   *     attempt were lost
+   * @param clock supplies the time of the event that the scheduler is handling
+   * @param deadline supplies the job's deadline, which limits every wait
+   * @param mayStartAgain tests whether the job could be started again if its open attempt were lost
    */
   FailureDetector(
       JobSpec spec,
@@ -110,14 +118,14 @@ final class FailureDetector {
   // Contact
 
   /**
-   * Presents the award to the worker, for the first time or again.
+   * Sends or resends the award to the worker.
    *
    * @param waiting the number of other jobs for which this worker could reserve more slots
    */
   void dial(Attempt attempt, int waiting) {
     attempt.dueAt = min(atMostIn(config.dialTimeout()), attempt.giveUpAt);
     Duration limit = spec.options().attemptTimeout();
-    // The worker stops by itself after this time, even if no message reaches it.
+    // The worker enforces this limit itself, even if no message reaches it.
     Duration workTime = limit == null ? timeLeft() : min(limit, timeLeft());
     var award =
         new SchedulerEffect.Dial(
@@ -140,26 +148,29 @@ final class FailureDetector {
   }
 
   /**
-   * Presents an award again without the leave to wait. The worker declines it, unless the attempt
-   * has a slot.
+   * Recalls a held job by resending its award without permission to wait. The worker declines the
+   * award unless the attempt already has a slot.
    */
   Optional<Loss> recall(Attempt attempt) {
     attempt.mayWait = false;
     attempt.lost(
-        now().plus(patience(attempt)),
+        now().plus(silenceTimeout(attempt)),
         AttemptEnd.CONNECTION_LOST,
         "it did not answer when the queue was paused");
     return dialAgain(attempt);
   }
 
-  /** The worker is heard on the stream of an unanswered award, which may wait behind other jobs. */
+  /**
+   * Extends the dial timeout after a heartbeat on the stream of an unconfirmed award, which may be
+   * queued behind other jobs.
+   */
   void stillDialing(Attempt attempt) {
     attempt.dueAt = max(attempt.dueAt, min(atMostIn(config.dialTimeout()), timeoutOf(attempt)));
   }
 
   /**
-   * The worker has confirmed the award, which starts its lease. While it is heard, it applies the
-   * {@code attemptTimeout} itself, since only it knows when the handler began.
+   * Starts the lease after the worker has confirmed the award. While the worker is in contact, it
+   * enforces the {@code attemptTimeout} itself, since only it knows when the handler started.
    */
   void confirmed(Attempt attempt) {
     if (attempt.isLost()) {
@@ -171,35 +182,39 @@ final class FailureDetector {
     renewLease(attempt);
   }
 
-  /** Extends the lease of a running attempt whose worker was just heard. */
+  /** Extends the lease of a running attempt after a message from its worker. */
   void renewLease(Attempt attempt) {
     attempt.heardAt = now();
     heardAt = now();
-    // The timeout limits the wait for a silent worker, but leaves one that is heard its lease.
+    // The attempt timeout limits the wait for a silent worker, but a responsive worker always gets
+    // a full lease.
     Instant latest = max(timeoutOf(attempt), now().plus(config.lease()));
-    attempt.dueAt = min(now().plus(patience(attempt)), latest);
+    attempt.dueAt = min(now().plus(silenceTimeout(attempt)), latest);
   }
 
   /**
-   * The handler is done, so only silence can still end the attempt. A result without room is asked
-   * for again after each lease.
+   * Records that the handler has finished, so the attempt timeout no longer applies. If there is no
+   * disk space for the result, the requester asks for it again after each lease period.
    */
-  void resultAnnounced(Attempt attempt, boolean hasRoom) {
+  void resultAnnounced(Attempt attempt, boolean hasSpace) {
     attempt.isFinished = true;
-    attempt.isResultWaiting = !hasRoom;
+    attempt.isResultWaiting = !hasSpace;
     renewLease(attempt);
-    if (!hasRoom) {
+    if (!hasSpace) {
       attempt.lost(
           attempt.dueAt.plus(config.lease()),
           AttemptEnd.CONNECTION_LOST,
-          "its result waited for room at the requester");
+          "its result was waiting for disk space at the requester");
       attempt.phase = Phase.LOST;
       attempt.dueAt = now().plus(config.lease());
       attempt.reconnects = 0;
     }
   }
 
-  /** Tells clients of a change in the contact with the worker of an open attempt. */
+  /**
+   * Records a history entry if the contact state of an open attempt has changed, so that clients
+   * can see it.
+   */
   void reportContact(Attempt attempt) {
     Contact contact;
     if (isPast(silentAt(attempt))) {
@@ -215,7 +230,7 @@ final class FailureDetector {
   }
 
   /** When an open attempt next needs {@link #timeUp} or {@link #reportContact}. */
-  Instant nextLook(Attempt attempt) {
+  Instant nextCheckAt(Attempt attempt) {
     return attempt.contact == Contact.HEARD
         ? min(attempt.timer(), silentAt(attempt))
         : attempt.timer();
@@ -228,24 +243,28 @@ final class FailureDetector {
   }
 
   /** How long the worker may be silent from now on. */
-  private Duration patience(Attempt attempt) {
+  private Duration silenceTimeout(Attempt attempt) {
     Duration worked = Duration.between(attempt.start(now()), now());
-    Duration patience = max(config.lease(), worked.dividedBy(PATIENCE_PARTS));
-    return mayStartAgain.getAsBoolean() ? patience : max(patience, LAST_START_PATIENCE);
+    Duration silenceTimeout = max(config.lease(), worked.dividedBy(RUN_TIME_DIVISOR));
+    return mayStartAgain.getAsBoolean()
+        ? silenceTimeout
+        : max(silenceTimeout, MIN_LAST_START_TIMEOUT);
   }
 
   private Instant timeoutOf(Attempt attempt) {
     Duration limit = spec.options().attemptTimeout();
     Instant start = requireNonNullElse(attempt.startedAt, attempt.awardedAt);
     if (attempt.isHeld || spec.payload().hasBlobs()) {
-      // It may have waited for a slot or for its payload until its worker was last heard.
+      // The job may have been waiting for a slot or for its payload until the worker's last
+      // message.
       start = max(start, heardAt);
     }
     if (limit == null || attempt.isFinished) {
       return Instant.MAX;
     }
     Instant end = min(start, now()).plus(limit);
-    // A handler may be overdue, and must not run twice because of one broken connection.
+    // Wait at least one lease period after the last message. Otherwise, once a handler has overrun
+    // its timeout, a single broken connection would make the job run twice.
     return max(end, heardAt.plus(config.lease()));
   }
 
@@ -262,7 +281,7 @@ final class FailureDetector {
     };
   }
 
-  /** A running attempt has reached the end of its lease. */
+  /** Handles the expiry of a running attempt's lease. */
   private Optional<Loss> late(Attempt attempt) {
     if (isOnlyOverloaded(attempt)) {
       attempt.dueAt = now().plus(config.lease());
@@ -273,7 +292,10 @@ final class FailureDetector {
     return dialLater(attempt, "");
   }
 
-  /** The verdict on an attempt that can wait no longer, if its worker is out of reach or silent. */
+  /**
+   * Returns the loss for an attempt that can wait no longer, if its worker is unreachable or
+   * silent.
+   */
   Optional<Loss> lossIfOutOfTouch(Attempt attempt) {
     if (attempt.phase == Phase.RUNNING && isPast(heardAt.plus(config.lease()))) {
       String silence = silentFor(Duration.between(heardAt, now()));
@@ -282,7 +304,10 @@ final class FailureDetector {
     return attempt.isLost() ? Optional.of(lossOf(attempt)) : Optional.empty();
   }
 
-  /** A worker that is heard on other attempts is overloaded, and a retry would add to the load. */
+  /**
+   * Whether the silent worker is still active on other attempts. If so, it is overloaded rather
+   * than dead, and a retry would add to the load.
+   */
   private boolean isOnlyOverloaded(Attempt silent) {
     Duration lease = config.lease();
     return registry.worker(silent.worker).hasWorkedSince(max(heardAt, now().minus(lease)))
@@ -316,7 +341,8 @@ final class FailureDetector {
           new Loss(attempt, AttemptEnd.CONNECTION_LOST, detail, attempt.mayHaveBegun()));
     }
     Instant until = min(attempt.dueAt, timeoutOf(attempt));
-    // A connection that ends after a silence has only timed out, which is no sign of a death.
+    // Shorten the wait only if the connection closed abruptly. A connection that closes after a
+    // long silence has merely timed out, which does not indicate a crash.
     if (mayStartAgain.getAsBoolean() && !isPast(heardAt.plus(config.lease()))) {
       until = min(until, now().plus(config.reconnect().lossLimit()));
     }
@@ -333,7 +359,10 @@ final class FailureDetector {
     return Optional.empty();
   }
 
-  /** Waits before the next dial. If patience ends first, the attempt becomes overdue or is lost. */
+  /**
+   * Schedules the next dial. If the silence timeout expires first, the attempt becomes overdue or
+   * is lost.
+   */
   private Optional<Loss> dialLater(Attempt lost, String error) {
     lost.phase = Phase.LOST;
     lost.dueAt = now().plus(config.reconnect().delay(lost));
@@ -348,21 +377,21 @@ final class FailureDetector {
     return isPast(lost.giveUpAt) ? Optional.of(lossOf(lost)) : Optional.empty();
   }
 
-  /** The verdict on an attempt whose worker is out of reach. */
+  /** Returns the loss for an attempt whose worker is unreachable. */
   static Loss lossOf(Attempt lost) {
     String redial =
         lost.dialError.isEmpty() ? "" : "; it cannot be reached again: " + lost.dialError;
     return new Loss(lost, lost.loss, lost.detail + redial, true);
   }
 
-  // The requester was away
+  // Restart or sleep of the requester
 
   /** Counts a {@link JobEvent.Resumed} entry of the job. */
   void resumed() {
     takeOvers++;
   }
 
-  /** Whether a timer is seconds late, which shows that this machine was suspended. */
+  /** Whether this machine was suspended, as shown by a timer that is several seconds late. */
   boolean wasAsleep() {
     Duration late = config.reconnect().grace();
     return attempts.has(
@@ -371,13 +400,14 @@ final class FailureDetector {
   }
 
   /**
-   * Begins to dial the worker of an open attempt after a restart or a sleep of this requester.
+   * Starts redialling the worker of an open attempt after this requester has restarted or woken
+   * from sleep.
    *
-   * @param cause why the contact was lost, for the history if the worker is not found
+   * @param cause why contact was lost, for the history if the worker is not found
    */
   Optional<Loss> search(Attempt attempt, String cause) {
     if (attempt.contact == Contact.HEARD || attempt.isResultWaiting) {
-      // This requester could not listen until now.
+      // Do not count the requester's own downtime as silence of the worker.
       attempt.heardAt = now();
     }
     ReconnectPolicy policy = config.reconnect();
@@ -386,8 +416,9 @@ final class FailureDetector {
             ? max(policy.limit(), min(timeLeft().minus(policy.grace()), MAX_SEARCH))
             : policy.limit();
     attempt.reconnects = 0;
-    // Even an attempt whose time is over is asked for, since it may have finished in time.
-    Instant until = max(atMostIn(search), min(atMostIn(patience(attempt)), timeoutOf(attempt)));
+    // Dial even if the attempt has timed out, since it may have finished in time.
+    Instant until =
+        max(atMostIn(search), min(atMostIn(silenceTimeout(attempt)), timeoutOf(attempt)));
     attempt.lost(until, AttemptEnd.CONNECTION_LOST, cause);
     return dialAgain(attempt);
   }

@@ -12,8 +12,8 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * One unit of a worker's credit that the matching has chosen. It is an award without its job, which
- * the store may still have to pick.
+ * The decision to send one job to the worker that {@link Matching} chose. Unlike an award, a grant
+ * is not yet bound to a job, because the store may still have to pick the job.
  *
  * @param bids the workers that were considered, this one first
  * @param held whether the job may have to wait at the worker

@@ -11,20 +11,20 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Jobs that wait until the scheduler has read their histories from the store. This is the only
- * place where it is unknown what the store has of a job: a write that failed may have been
- * committed all the same. A write that is merely slow leaves no such doubt, because it has no
- * timeout and its job waits for the answer.
+ * Tracks the jobs that are waiting for the scheduler to reload their histories from the store.
+ * These are the only jobs whose stored state is unknown, because a write that failed may still have
+ * been committed. A slow write causes no such uncertainty, because it has no timeout and its job
+ * waits for the response.
  *
- * <p>A history must not change after it was read. So a job is read only when all its writes are
- * answered, there is one read at a time, and a read does not count for a job that was added again
- * in the meantime.
+ * <p>A history must not change after it has been read. A job is therefore read only when it has no
+ * pending writes, only one read runs at a time, and a read is ignored for a job that was added
+ * again in the meantime.
  */
 final class JobRecovery {
-  /** The delay before a read, and before a failed one is repeated. */
+  /** The delay before a read, and before a failed read is retried. */
   private static final Duration DELAY = Duration.ofSeconds(1);
 
-  /** New submissions are rejected while this many jobs await recovery. */
+  /** The number of jobs awaiting recovery at which new submissions are rejected. */
   private static final int MAX_JOBS = 10_000;
 
   private final Map<JobId, Reason> jobs = new LinkedHashMap<>();
@@ -35,18 +35,18 @@ final class JobRecovery {
   private boolean isReading;
   private Optional<Instant> next = Optional.empty();
 
-  /** Why a job waits. */
+  /** The reason why a job awaits recovery. */
   enum Reason {
     /**
      * An entry or the submission may not have been stored, or the job may belong to another
      * requester.
      */
     SUSPENDED,
-    /** The rules of its queue did not allow its latest award. */
+    /** The store rejected the job's latest award because of the queue's rules. */
     REFUSED,
-    /** Its state machine failed because of a defect, and the job has to end. */
+    /** The job's state machine failed because of a bug, so the job must fail. */
     FAULTED,
-    /** Bytes that it needs are damaged in the store, and the job has to end. */
+    /** The job's stored data is corrupt, so the job must fail. */
     DAMAGED;
 
     boolean endsJob() {
@@ -54,16 +54,16 @@ final class JobRecovery {
     }
   }
 
-  /** Lets a job wait until its history is read. */
+  /** Adds a job whose history must be reloaded. */
   void add(JobId job, Reason reason, Instant now) {
     jobs.put(job, reason);
     requested.remove(job);
-    // After a defect or a refusal the store works, so there is no reason to wait.
+    // After a bug or a rejected award the store is healthy, so the read needs no delay.
     Instant at = reason.endsJob() || reason == Reason.REFUSED ? now : now.plus(DELAY);
     next = Optional.of(next.filter(at::isAfter).orElse(at));
   }
 
-  /** Ends the wait of a job that continues for another reason. */
+  /** Removes a job that no longer needs recovery. */
   void remove(JobId job) {
     jobs.remove(job);
     requested.remove(job);
@@ -105,7 +105,9 @@ final class JobRecovery {
     return read;
   }
 
-  /** The read is over, perhaps without an answer. Schedules the next one if jobs are left. */
+  /**
+   * Ends the current read, whether or not it succeeded, and schedules the next one if jobs remain.
+   */
   void endRead(Instant now) {
     isReading = false;
     requested.clear();

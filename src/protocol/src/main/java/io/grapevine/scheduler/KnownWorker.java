@@ -34,46 +34,50 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This requester's view of one worker, for one kind of job: the slots that it holds for us, our
- * attempts that run there, how long they take, and whether it has failed lately. The view is built
- * from bids and results, so it is always a little out of date; the worker has the last word, and
- * may decline an award.
+ * This requester's view of one worker, for one kind of job: the slots that it has reserved for us,
+ * our attempts that are running there, how long they take, and whether it has failed recently. The
+ * view is built from bids and results, so it is always slightly out of date. The worker is
+ * authoritative, and may decline an award.
  *
- * <p>A worker can hold a slot ({@link #free}), or merely have room for one ({@link #hasRoom}). For
- * example, an idle worker with eight slots answers an offer for two jobs with a bid of two. After
- * both are awarded it has no free slot, but it has room for six more, so {@link Matching} may wait
- * for its next bid rather than use a slower worker. When a result comes, the worker usually holds
- * that slot for our next job, and it is free again without an offer.
+ * <p>A worker can have a reserved slot ({@link #free}), or merely have spare capacity ({@link
+ * #hasSpareCapacity}). For example, an idle worker with eight slots answers an offer for two jobs
+ * with a bid of two. After both are awarded it has no free slot, but it has capacity for six more,
+ * so {@link Matching} may wait for its next bid rather than use a slower worker. When a result
+ * arrives, the worker usually reserves that slot for our next job, and it is free again without an
+ * offer.
  *
  * <p>The expected run time is the usual time for the kind, scaled by the worker's {@link Speed}.
  * Until the worker has been compared with another one, the time in its own bid is used. If the
- * median of its current attempts is longer than that, the median counts, so a machine that has
- * slowed down is noticed before it delivers.
+ * median elapsed time of its current attempts is longer, that median is used instead. A slowdown is
+ * therefore noticed before any result arrives.
  */
 final class KnownWorker {
-  /** A worker that did not answer for this long may be gone. */
+  /** How long a worker is considered present after its last response. */
   private static final Duration PRESENT = Duration.ofSeconds(5);
 
-  /** An attempt that has run this long counts as work, even if its worker lately returned jobs. */
+  /**
+   * The run time after which an attempt counts as real work, even if its worker has recently
+   * returned jobs unfinished.
+   */
   private static final Duration MAX_RETURN_TIME = Duration.ofMinutes(1);
 
   /**
-   * A slot expires this much earlier here than at the worker, to leave time for the award to
-   * travel.
+   * The margin by which a slot expires earlier here than at the worker, to allow for the award's
+   * transit time.
    */
   private static final Duration AWARD_TIME = Duration.ofMillis(100);
 
   /**
-   * A worker's speed rating is reset once it has been passed over for this multiple of its run
-   * time.
+   * An idle worker's speed rating is reset once other workers have worked for this multiple of its
+   * usual run time.
    */
   private static final int MAX_PASSED_OVER = 50;
 
   private static final int MIN_LATEST = 2;
   private static final int MAX_LATEST = 8;
 
-  /** A result that is late by no more than this fraction of a run time still counts as in time. */
-  private static final double DOUBT = 0.25;
+  /** The fraction of a run time by which a result may be late and still count as on time. */
+  private static final double LATENESS_TOLERANCE = 0.25;
 
   private static final int MAX_REFUSED_CLIENTS = 1_000;
 
@@ -82,56 +86,69 @@ final class KnownWorker {
   private final Deque<FreeSlot> slots = new ArrayDeque<>();
   private final Map<AwardToken, Stopwatch> running = new LinkedHashMap<>();
 
-  /** Of those, the awards that still wait for the store, each with the slot that it has taken. */
+  /**
+   * The awards in {@code running} that are not yet durable and so have not been sent, each with the
+   * slot that it took.
+   */
   private final Map<AwardToken, Optional<FreeSlot>> unsent = new LinkedHashMap<>();
 
-  /** The attempts that succeeded last; about one for each slot. */
+  /** The most recent successful attempts, about one per slot. */
   private final Deque<Stopwatch> latest = new ArrayDeque<>();
 
   private final Speed speed = new Speed();
   private final Credit credit = new Credit();
 
-  /** Clients whose jobs it has declined as not allowed. */
+  /** The clients whose jobs the worker has declined as not allowed. */
   private final Set<String> refusedClients =
       Collections.newSetFromMap(new BoundedMap<>(MAX_REFUSED_CLIENTS));
 
-  /** Slots that the worker would grant if it were asked, those in use included. */
+  /** The number of slots that the worker would grant on request, including those in use. */
   private int obtainable;
 
-  /** The number of its slots that run jobs of other requesters or kinds, by its latest bid. */
+  /**
+   * The number of the worker's slots that are running jobs of other requesters or other kinds,
+   * according to its latest bid.
+   */
   private int foreign;
 
-  /** The seconds for which this worker has been idle while others ran such jobs. */
+  /** The seconds for which this worker has been idle while other workers ran jobs of this kind. */
   private double passedOver;
 
   private Load load = new Load(0, 0, 1, 0, 0);
   private Attributes attributes = Attributes.NONE;
   private long maxPayloadSize = Long.MAX_VALUE;
-  private @Nullable Duration said;
+  private @Nullable Duration reportedRunTime;
   private Instant heardAt = Instant.MIN;
   private @Nullable Instant bidAwaitedSince;
   private Instant workedAt = Instant.MIN;
   private boolean hasRun;
   private Instant productiveAt = Instant.MIN;
 
-  /** Whether it has returned a job unfinished since its latest success, as at a rate limit. */
+  /**
+   * Whether the worker has returned a job unfinished since its latest success, for example because
+   * of a rate limit.
+   */
   private boolean returnsJobs;
 
   /**
-   * When it last bid, was busy, or worked on a job. This outlasts a refusal and a disconnection.
+   * When the worker last bid, reported that it was busy, or worked on a job. Retained after a
+   * refusal or disconnection.
    */
   private Instant availableAt = Instant.MIN;
 
-  /** Its latest bid's attributes and time, which outlast a disconnection. */
+  /**
+   * The attributes of the worker's latest bid. Like {@code bidAt}, they are retained after a
+   * disconnection.
+   */
   private Attributes bidAttributes = Attributes.NONE;
 
   private Instant bidAt = Instant.MIN;
 
-  /** Its latest answer to an offer. */
+  /** The worker's latest response to an offer. */
   private @Nullable OfferAnswer answer;
 
   /** Whether the worker answered {@code BUSY}, and none of our attempts has ended there since. */
-  private boolean saidBusy;
+  private boolean reportedBusy;
 
   private record FreeSlot(Slot slot, Instant until) {}
 
@@ -144,12 +161,12 @@ final class KnownWorker {
     return id;
   }
 
-  // What the worker says
+  // Responses from the worker
 
-  /** The worker has answered this offer that all its slots are taken. */
+  /** Records that the worker responded to the given offer with {@code BUSY}. */
   void busy(long offer, Instant now) {
     answer = new OfferAnswer(offer, now, 0);
-    saidBusy = true;
+    reportedBusy = true;
     occupied(now);
     heardAt = now;
     availableAt = now;
@@ -159,14 +176,17 @@ final class KnownWorker {
   /** Marks the worker as absent, because it has refused this kind of job or has disconnected. */
   void absent(Instant now) {
     if (heardAt.isAfter(Instant.MIN)) {
-      availableAt = now; // An idle worker is not asked, so its last answer holds until now.
+      availableAt = now; // Idle workers are not polled, so assume that it was available until now.
     }
     heardAt = Instant.MIN;
     forgetSlots();
     refusedClients.clear(); // It may come back with other settings.
   }
 
-  /** The worker has disconnected, and may come back with another schema. */
+  /**
+   * Clears the attributes of a disconnected worker, because it may reconnect with a different
+   * payload schema.
+   */
   void disconnected() {
     attributes = Attributes.NONE;
   }
@@ -183,10 +203,10 @@ final class KnownWorker {
     return job.options().accepts(id) && !refusedClients.contains(job.client());
   }
 
-  /** Replaces the free slots by those of a new bid. */
+  /** Replaces the free slots with those of a new bid. */
   void received(Bid bid, SlotOrigin origin, Instant now) {
     answer = origin.bid();
-    saidBusy = false;
+    reportedBusy = false;
     heardAt = now;
     availableAt = now;
     bidAwaitedSince = null;
@@ -195,7 +215,7 @@ final class KnownWorker {
     bidAttributes = attributes;
     bidAt = now;
     maxPayloadSize = bid.maxPayloadSize();
-    said = bid.runTime();
+    reportedRunTime = bid.runTime();
     int inUse = Objects.requireNonNullElse(bid.inUse(), running.size() - unsent.size());
     foreign = Math.clamp((long) load.running() - inUse, 0, Offer.MAX_JOBS);
     obtainable = inUse + bid.slots() + Math.max(0, load.slots() - load.running() - load.reserved());
@@ -223,7 +243,10 @@ final class KnownWorker {
     return attributes;
   }
 
-  /** The schema of its latest bid, if it has bid or worked since that time. */
+  /**
+   * Returns the schema version in the worker's latest bid, if it has bid or worked since the given
+   * time.
+   */
   Optional<String> schemaSeenSince(Instant since) {
     return bidAt.isAfter(since) || hasWorkedSince(since)
         ? bidAttributes.find(Failure.SCHEMA_ATTRIBUTE)
@@ -239,7 +262,10 @@ final class KnownWorker {
     return isAllowed(job) && job.payload().size() <= maxPayloadSize;
   }
 
-  /** Whether it has answered lately or has a job, so that it makes sense to wait for it. */
+  /**
+   * Whether the worker has responded recently, or has a job or a reserved slot, so that it is worth
+   * waiting for.
+   */
   boolean isPresent(Instant now) {
     return !running.isEmpty()
         || !slots.isEmpty()
@@ -247,14 +273,14 @@ final class KnownWorker {
   }
 
   /**
-   * When it last ran one of our jobs, or said that it was busy. A bid is no work, and neither is a
-   * job that it takes only to return it.
+   * Returns when the worker last ran one of our jobs or reported that it was busy. Bids do not
+   * count, and neither do jobs that it accepted but returned unfinished.
    */
   Instant productiveAt() {
     return productiveAt;
   }
 
-  /** Notes that the worker has begun an attempt, is still running one, or has no free slot. */
+  /** Records that the worker has started an attempt, is still running one, or has no free slot. */
   void occupied(Instant now) {
     if (!returnsJobs || oldestSeconds(now) > MAX_RETURN_TIME.toSeconds()) {
       productiveAt = now;
@@ -277,36 +303,43 @@ final class KnownWorker {
     return slots.size();
   }
 
-  /** The number of usual jobs that the worker may hold now, beyond its slots. */
+  /** Returns how many more typical jobs the worker may hold now, beyond its slots. */
   int holds() {
-    return credit.room(running.size(), credit.usualPayloadSize());
+    return credit.remaining(running.size(), credit.usualPayloadSize());
   }
 
-  /** The same for jobs like this one. A worker with little room on its disk holds fewer. */
+  /**
+   * Returns how many more jobs like the given one the worker may hold. A worker that is low on disk
+   * space holds fewer.
+   */
   int holds(JobSpec job) {
     long size = job.payload().size();
     boolean isTight = size > Bytes.MAX_PIECE && maxPayloadSize / size <= running.size();
-    return isTight ? 0 : credit.room(running.size(), size);
+    return isTight ? 0 : credit.remaining(running.size(), size);
   }
 
-  /** Whether this job may have to wait at the worker, even if a slot was said to be free. */
+  /** Whether this job may have to wait at the worker, even if a slot appears to be free. */
   boolean isCrowded(JobSpec job) {
     return credit.isCrowded(running.size() + 1, job.payload().size());
   }
 
-  /** The seconds until the results of so many held jobs, which wait at least for the oldest run. */
+  /**
+   * Returns the expected seconds until {@code count} additional held jobs have finished. They must
+   * wait at least until the oldest running job ends.
+   */
   double secondsIfHeld(JobSpec job, int count, Instant now) {
     return Math.max(
         credit.secondsBehind(running.size() + count - 1, job.payload().size()),
         2 * credit.runSeconds() - oldestSeconds(now));
   }
 
-  /** Learns from a result how long runs and transfers take here. */
+  /** Updates the estimates of this worker's run and transfer times from a result. */
   void delivered(Attempt attempt, Usage usage, boolean isSlotKept, Instant now) {
     Stopwatch stopwatch = running.get(attempt.token);
     if (stopwatch != null) {
       if (isSlotKept) {
-        // No held job has taken the slot, so the worker has no slots but these.
+        // No held job took the freed slot, so the worker has only the running and free slots that
+        // we know of.
         credit.hasAtMost(running.size() + free(now));
       }
       stopwatch.shortenTo(
@@ -320,12 +353,12 @@ final class KnownWorker {
     return credit;
   }
 
-  /** Whether an offer is likely to bring a slot from this worker. */
-  boolean hasRoom() {
+  /** Whether the worker has spare capacity, so that an offer is likely to yield a slot. */
+  boolean hasSpareCapacity() {
     return running.size() < obtainable;
   }
 
-  /** Notes that a job waits for this worker's bid, and returns when that wait began. */
+  /** Records that a job is waiting for this worker's bid, and returns when that wait started. */
   Instant awaitBid(Instant now) {
     if (bidAwaitedSince == null) {
       bidAwaitedSince = now;
@@ -334,13 +367,13 @@ final class KnownWorker {
   }
 
   /** Stops expecting more slots from this worker until it bids again. */
-  void forgetRoom() {
+  void forgetSpareCapacity() {
     obtainable = 0;
   }
 
   /**
-   * Takes the most recently renewed slot (LIFO), so that surplus slots expire, or else credit for a
-   * held job.
+   * Takes the most recently renewed free slot (LIFO, so that surplus slots expire). If there is
+   * none, uses credit for a held job.
    */
   Slot take(AwardToken award) {
     Optional<FreeSlot> free = Optional.ofNullable(slots.pollLast());
@@ -348,7 +381,10 @@ final class KnownWorker {
     return free.map(FreeSlot::slot).orElseGet(credit::slot);
   }
 
-  /** Notes that an award leaves for the worker, and returns how many others are about to follow. */
+  /**
+   * Records that an award is being sent to the worker, and returns the number of awards still
+   * waiting to be sent.
+   */
   int sent(AwardToken award) {
     unsent.remove(award);
     return unsent.size();
@@ -362,16 +398,19 @@ final class KnownWorker {
     passedOver = 0;
   }
 
-  /** The worker has released its slots. */
+  /**
+   * Discards the worker's free slots and credit, because it has released them or can no longer be
+   * relied on.
+   */
   void forgetSlots() {
     slots.clear();
-    forgetRoom();
+    forgetSpareCapacity();
     credit.stop();
     unsent.replaceAll((_, _) -> Optional.empty());
   }
 
   /** Records that a heartbeat or result has arrived from any attempt at this worker. */
-  void works(Instant now) {
+  void recordActivity(Instant now) {
     workedAt = now;
     availableAt = now;
     occupied(now);
@@ -389,26 +428,27 @@ final class KnownWorker {
   // Finished attempts
 
   /**
-   * An attempt is over. If its award was never sent, its credit is free again.
+   * Records the end of an attempt. If its award was never sent, its slot becomes free again.
    *
    * @param validFor how long its slot is reserved for the next one; zero if it is not
-   * @return the attempt's stopwatch, which the caller closes; absent if the attempt had ended
-   *     before
+   * @return the attempt's stopwatch, which the caller must close; null if the attempt had already
+   *     ended, or its slot was released early
    */
   @Nullable Stopwatch ended(AwardToken award, Slot slot, Duration validFor, Instant now) {
-    saidBusy = false;
+    reportedBusy = false;
     if (unsent.containsKey(award)) {
       unsent.remove(award).ifPresent(slots::addLast);
     } else if (validFor.isPositive()) {
       add(new Slot(slot.reservation(), slot.origin().afterUse()), now.plus(validFor));
     } else {
-      forgetRoom();
+      forgetSpareCapacity();
     }
     return running.remove(award);
   }
 
   /**
-   * A job succeeded. The stopwatch is absent for a result that came after its attempt had ended.
+   * Records a successful job. The stopwatch is null if the result arrived after its attempt had
+   * ended or its slot was released.
    */
   void succeeded(@Nullable Stopwatch stopwatch, Instant now) {
     reliability.succeeded();
@@ -423,7 +463,7 @@ final class KnownWorker {
     }
   }
 
-  /** The worker has deferred a job, or has handed it back. */
+  /** Records that the worker deferred a job or handed it back. */
   void returned() {
     returnsJobs = true;
   }
@@ -432,7 +472,7 @@ final class KnownWorker {
     return returnsJobs;
   }
 
-  /** An attempt has ended by a fault of its handler or of this worker. */
+  /** Records that an attempt failed because of its handler or this worker. */
   void failed(JobId job, AttemptEnd end, String error, Instant now) {
     reliability.failed(job, end, error, now);
     if (end != AttemptEnd.WORK_FAILED) {
@@ -445,7 +485,7 @@ final class KnownWorker {
     }
   }
 
-  /** All kinds of one work type share this record. */
+  /** Returns the worker's reliability statistics, which all kinds of the same work type share. */
   Reliability reliability() {
     return reliability;
   }
@@ -462,8 +502,8 @@ final class KnownWorker {
   }
 
   /**
-   * Notes that another worker has done the given seconds of work. A worker that gets no jobs cannot
-   * show that it has become faster, so after a while its rating is reset.
+   * Records that another worker has done the given seconds of work. A worker that gets no jobs
+   * cannot show that it has become faster, so after a while its rating is reset.
    */
   void passedOver(double seconds, KnownWorker other, double usual) {
     passedOver += running.isEmpty() ? seconds : 0;
@@ -474,9 +514,9 @@ final class KnownWorker {
     }
   }
 
-  /** The run time in its latest bid, in seconds; 0 if there was none. */
-  double saidSeconds() {
-    return said == null ? 0 : said.toNanos() / 1e9;
+  /** Returns the run time stated in the worker's latest bid, in seconds; 0 if it stated none. */
+  double reportedSeconds() {
+    return reportedRunTime == null ? 0 : reportedRunTime.toNanos() / 1e9;
   }
 
   /**
@@ -484,12 +524,14 @@ final class KnownWorker {
    * another worker.
    */
   private double usualSeconds(double usual) {
-    return speed.isKnown() || said == null ? usual * speed.slowness() : saidSeconds();
+    return speed.isKnown() || reportedRunTime == null
+        ? usual * speed.slowness()
+        : reportedSeconds();
   }
 
   /**
-   * Expected seconds from the award to the result. They are more than usual if most of its current
-   * runs take longer, so a machine that slows down is noticed before it has delivered.
+   * Returns the expected seconds from award to result. The estimate rises if most of the worker's
+   * current runs take longer than usual, so a slowdown is noticed before any result arrives.
    *
    * @param usual the usual time in seconds for all workers of this kind; 0 if it is not known
    */
@@ -498,7 +540,10 @@ final class KnownWorker {
         usualSeconds(usual), Math.max(median(running.values(), now), median(latest, now)));
   }
 
-  /** The same for one job, whose payload may need the link for longer than a usual one. */
+  /**
+   * Returns the expected seconds for a specific job, whose payload may take longer to transfer than
+   * a typical one.
+   */
   double expectedSeconds(JobSpec job, double usual, Instant now) {
     double own = credit.transferSeconds(job.payload().size());
     return Math.max(
@@ -508,8 +553,8 @@ final class KnownWorker {
   }
 
   /**
-   * The seconds by which most of its current runs have taken longer than usual; 0 if they began
-   * before this time.
+   * Returns the seconds by which the median of the worker's current runs exceeds its usual run
+   * time; 0 if those runs started before {@code since}.
    */
   double overrunSince(Instant since, double usual, Instant now) {
     double seconds = median(running.values(), now);
@@ -519,11 +564,12 @@ final class KnownWorker {
   }
 
   /**
-   * The least expected seconds while the runs of another worker have this overrun. Until some
-   * worker delivers, the jobs may simply have become longer, so it counts for all that are busy.
-   * Otherwise the one with the youngest runs would look fastest, and stay so with each new job.
+   * Returns a lower bound for the expected seconds, given the overrun observed on another worker.
+   * Until some worker delivers a result, the jobs may simply have become longer, so the overrun is
+   * applied to all busy workers. Otherwise the worker with the most recently started runs would
+   * appear fastest, and would remain so with each new job.
    */
-  double secondsBeside(double overrun, double usual) {
+  double secondsWithOverrun(double overrun, double usual) {
     return running.isEmpty() ? 0 : usualSeconds(usual) + overrun;
   }
 
@@ -555,8 +601,8 @@ final class KnownWorker {
   }
 
   /**
-   * How many more jobs the worker can finish within this time. A job that is overdue is assumed to
-   * need as long again as it is overdue.
+   * How many more jobs the worker can finish within this time. A job that is overdue by n seconds
+   * is assumed to need another n seconds.
    *
    * @param each the expected duration of one job in seconds
    */
@@ -568,13 +614,14 @@ final class KnownWorker {
     for (Stopwatch stopwatch : running.values()) {
       double left = Math.abs(each - stopwatch.seconds(now));
       // Rounding favours the fast worker, since a long job would hurt more on the slow one.
-      jobs += Math.max(0, Math.floor((seconds - left) / each + DOUBT));
+      jobs += Math.max(0, Math.floor((seconds - left) / each + LATENESS_TOLERANCE));
     }
-    // Kinds take turns at the slots that they share, so this one may be a slot short of its share.
+    // Different kinds of jobs take turns on shared slots, so this kind may currently have one slot
+    // fewer than its share. Allow for that slot too.
     return foreign > 0 && jobs > 0 ? jobs + jobs / running.size() : jobs;
   }
 
-  /** Share of its slots that are in use, as far as this requester knows. */
+  /** Returns the fraction of the worker's slots that are in use, as far as this requester knows. */
   double usage() {
     return (double) (running.size() + foreign) / load.slots();
   }
@@ -591,8 +638,8 @@ final class KnownWorker {
   ScoredBid scored(boolean isEligible, double usual, Instant now) {
     double seconds = expectedSeconds(usual, now);
     int free = free(now);
-    // The answer "busy" comes without a load, and means that every slot is taken.
-    int taken = Math.max(running.size() + foreign, saidBusy ? load.slots() - free : 0);
+    // A BUSY response includes no load figures, but implies that every slot is taken.
+    int taken = Math.max(running.size() + foreign, reportedBusy ? load.slots() - free : 0);
     Standing standing;
     if (!isEligible) {
       standing = Standing.EXCLUDED;

@@ -13,8 +13,9 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this requester knows of one of the store's {@link Lanes}. In the {@link FairQueue} it stands
- * for all jobs that are stored there, at the place of the first. {@link Backlog} changes it.
+ * This requester's view of one of the store's {@link Lanes}. In the {@link FairQueue}, it
+ * represents all of the lane's stored jobs, at the position of the first one. It is updated by
+ * {@link Backlog}.
  */
 final class Lane implements WaitingJob {
 
@@ -23,16 +24,19 @@ final class Lane implements WaitingJob {
 
   final long number;
 
-  /** Its name in the queue. No job has such an id, because it is not a UUID of version 7. */
+  /**
+   * The lane's id in the fair queue. It cannot collide with a job id, because it is not a version 7
+   * UUID.
+   */
   final JobId id;
 
-  /** The credit for its first jobs, from the matching until the store has answered. */
+  /** The grants for the lane's first jobs, held from matching until the store answers the claim. */
   final List<Grant> grants = new ArrayList<>();
 
-  /** The claim that the store has not answered yet. */
+  /** The claim in flight, or null if there is none. */
   SchedulerEffect.@Nullable Claim claim;
 
-  /** The place of the first stored job; absent if there is none. */
+  /** The queue position of the first stored job; null if there is none. */
   FairQueue.@Nullable Place place;
 
   /**
@@ -40,15 +44,13 @@ final class Lane implements WaitingJob {
    */
   int stored;
 
-  /** The jobs that were stored since the latest claim began, which it may have missed. */
+  /** The number of jobs stored since the latest claim started, which that claim may have missed. */
   int addedSinceClaim;
 
-  /**
-   * The number of looks at the store that have ended since the lane was last known to have jobs.
-   */
+  /** The number of store scans completed since the lane was last known to have jobs. */
   int age = 1;
 
-  /** No claim is made before this time, because the last one has failed. */
+  /** The earliest time for the next claim, after a claim has failed. */
   Instant retryAt = Instant.MIN;
 
   private JobSpec sample;
@@ -63,7 +65,10 @@ final class Lane implements WaitingJob {
     return job.withPayload(job.payload().from(Bytes.absent(job.payload().size())));
   }
 
-  /** Lets this job stand for the next ones. It is the first of the lane, or was just before. */
+  /**
+   * Sets the job that represents the lane in matching. It is the lane's first job, or the one
+   * claimed most recently.
+   */
   void beginsWith(JobSpec first) {
     sample = withoutPayload(first);
   }
@@ -79,7 +84,7 @@ final class Lane implements WaitingJob {
         || (worker.isAllowed(sample) && isSplitBy(worker.maxPayloadSize()));
   }
 
-  /** Whether this lane may have payloads on both sides of a limit. */
+  /** Whether the lane may contain payloads both below and above the given size limit. */
   boolean isSplitBy(long limit) {
     int own = KindQueue.sizeClass(sample.payload().size());
     return number != Lanes.oversized(number)
@@ -87,13 +92,13 @@ final class Lane implements WaitingJob {
         && KindQueue.sizeClass(limit + 1) == own;
   }
 
-  /** The number of stored jobs that have no credit yet. */
+  /** The number of stored jobs that have no grant yet. */
   int waiting() {
     return stored - grants.size();
   }
 
-  /** How many more jobs the next claim can have; 0 while the store works on one. */
-  int room() {
+  /** Returns how many more jobs the next claim can include; 0 while a claim is in flight. */
+  int remainingClaimSize() {
     long fitting = MAX_CLAIM_BYTES / Math.clamp(sample.payload().size(), 1, Bytes.MAX_PIECE);
     return claim == null ? (int) Math.min(fitting, MAX_CLAIM) - grants.size() : 0;
   }

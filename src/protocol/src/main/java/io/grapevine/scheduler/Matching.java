@@ -25,27 +25,30 @@ import java.util.function.ToDoubleFunction;
  *
  * <ol>
  *   <li>A worker is eligible if it accepts the job, and is held back neither by the {@link
- *       QuarantinePolicy} nor by the {@link Throttle}. A worker that has tried this job before
- *       comes last.
+ *       QuarantinePolicy} nor by the {@link Throttle}. A worker that has already tried this job is
+ *       a last resort.
  *   <li>The slot with the soonest expected result wins. Estimates within 25 % count as equal, and
- *       then the least used worker wins, as masa-oracle issue 507 asks. Missing a soft requirement
- *       counts like being slower. With the policy {@link SelectionPolicy#FAIR}, the worker that has
- *       done the least work wins instead. A job's preferred worker wins whenever it has room.
- *   <li>If a better worker has room but holds no slot, or answers to an offer are still due, the
- *       job may wait for them for up to 250 ms, as in delay scheduling (Zaharia and others, 2010).
+ *       then the least used worker wins, as masa-oracle issue 507 requires. Missing a soft
+ *       requirement is penalized like a longer run time. With the policy {@link
+ *       SelectionPolicy#FAIR}, the worker that has done the least work wins instead. A job's
+ *       preferred worker wins whenever it has spare capacity.
+ *   <li>If a better worker has spare capacity but no reserved slot, or responses to an offer are
+ *       outstanding, the job may wait for them for up to 250 ms, as in delay scheduling (Zaharia
+ *       and others, 2010).
  *   <li>A slow worker gets no job if the faster ones, though busy, will have emptied the whole
  *       queue before it could finish. This avoids a straggler at the end of a burst.
  * </ol>
  *
  * <p>For example, a desktop with one slot needs 1 s for a job and has just begun one, and an idle
- * laptop needs 10 s. In those 10 s the desktop can finish nine more jobs. So if five jobs wait, the
- * laptop gets none and the last result comes after 6 s. If fifty wait, the laptop gets one at once.
+ * laptop needs 10 s. In those 10 s the desktop can finish nine more jobs. So if five jobs are
+ * waiting, the laptop gets none and the last result arrives after 6 s. If fifty are waiting, the
+ * laptop gets one immediately.
  */
 final class Matching {
-  /** Results that are expected within this factor of the soonest one are equally soon. */
+  /** Expected times within this factor of the shortest one are treated as equal. */
   private static final double EQUAL_FACTOR = 1.25;
 
-  /** Results that are expected within this many seconds are all equally soon. */
+  /** Expected times below this number of seconds are all treated as equal. */
   private static final double EQUAL_SECONDS = 0.1;
 
   /**
@@ -54,29 +57,39 @@ final class Matching {
   private static final double PREFERENCE = 3;
 
   /**
-   * A job that is expected to take at least this long waits briefly for all answers to an offer.
+   * A job that is expected to run for at least this many seconds waits briefly for all responses to
+   * an offer.
    */
   private static final double LONG_SECONDS = 1;
 
-  /** A job waits for the answers to an offer for at most its expected run time divided by this. */
-  private static final int PATIENCE_PARTS = 50;
+  /**
+   * A job waits for responses to an offer for at most its expected run time divided by this value.
+   */
+  private static final int WAIT_DIVISOR = 50;
 
-  private static final Duration MIN_PATIENCE = Duration.ofMillis(20);
-
-  /** The maximum wait for answers to an offer, or for the bid of a better worker that has room. */
-  private static final Duration MAX_PATIENCE = Duration.ofMillis(250);
+  private static final Duration MIN_WAIT = Duration.ofMillis(20);
 
   /**
-   * A job that waits for a faster worker is reconsidered this often within the slow one's run time.
+   * The maximum wait for responses to an offer, or for a bid from a better worker with spare
+   * capacity.
    */
-  private static final int LOOKS = 16;
+  private static final Duration MAX_WAIT = Duration.ofMillis(250);
 
-  /** Load is compared in steps, since a finer measure would send all requesters to one worker. */
+  /**
+   * How many times a job that waits for a faster worker is reconsidered during the slower worker's
+   * run time.
+   */
+  private static final int RECHECKS_PER_RUN = 16;
+
+  /**
+   * The number of steps to which CPU load is rounded. Comparing exact values would send all
+   * requesters to the same worker.
+   */
   private static final int LOAD_STEPS = 8;
 
   private final SelectionPolicy defaultPolicy;
   private final ToDoubleFunction<PeerId> workDone;
-  private Instant lookAgainAt = Instant.MAX;
+  private Instant recheckAt = Instant.MAX;
 
   record Choice(KnownWorker worker, ChoiceReason reason) {}
 
@@ -92,7 +105,7 @@ final class Matching {
   private record Ranked(Option option, ChoiceReason reason) {}
 
   /**
-   * Decides for one requester.
+   * Creates the matcher for one requester.
    *
    * @param workDone the seconds of work that each worker has done for any requester
    */
@@ -103,12 +116,12 @@ final class Matching {
 
   /** Begins a new pass over the waiting jobs. */
   void begin() {
-    lookAgainAt = Instant.MAX;
+    recheckAt = Instant.MAX;
   }
 
   /** When to reconsider the jobs that were left waiting although a slot was free. */
-  Instant lookAgainAt() {
-    return lookAgainAt;
+  Instant recheckAt() {
+    return recheckAt;
   }
 
   /**
@@ -116,9 +129,9 @@ final class Matching {
    *
    * @param registry the workers for this kind of job
    * @param waiting the number of waiting jobs of this kind, this one included
-   * @param askedAt when an offer was published to which more answers can come; the far past if all
-   *     have come
-   * @return the choice, or empty if the job has to wait, or is better off if it waits
+   * @param askedAt when the offer whose responses are outstanding was published; the distant past
+   *     if all have arrived
+   * @return the choice, or empty if the job has to wait, or is better off waiting
    */
   Optional<Choice> choose(
       WaitingJob job, WorkerRegistry registry, int waiting, Instant askedAt, Instant now) {
@@ -126,7 +139,8 @@ final class Matching {
       return Optional.empty();
     }
     List<Option> options = options(job, registry, now);
-    List<Option> open = options.stream().filter(one -> one.isFree || one.worker.hasRoom()).toList();
+    List<Option> open =
+        options.stream().filter(one -> one.isFree || one.worker.hasSpareCapacity()).toList();
     if (open.isEmpty()) {
       return Optional.empty();
     }
@@ -134,11 +148,11 @@ final class Matching {
     Ranked ranked = best(job.spec(), open);
     Option best = ranked.option;
     if (!best.isFree) {
-      Instant until = min(registry.awaitBid(now), best.worker.awaitBid(now)).plus(MAX_PATIENCE);
+      Instant until = min(registry.awaitBid(now), best.worker.awaitBid(now)).plus(MAX_WAIT);
       if (now.isBefore(until)) {
         return waitUntil(until);
       }
-      best.worker.forgetRoom();
+      best.worker.forgetSpareCapacity();
       return choose(job, registry, waiting, askedAt, now);
     }
     boolean isTried = job.hasTried(best.worker.id());
@@ -152,28 +166,28 @@ final class Matching {
             || best.seconds >= LONG_SECONDS
             || best.cost > best.seconds;
     Instant answersBy =
-        askedAt.plus(
-            preferred != null || isTried ? MAX_PATIENCE : part(best.seconds, PATIENCE_PARTS));
+        askedAt.plus(preferred != null || isTried ? MAX_WAIT : part(best.seconds, WAIT_DIVISOR));
     if (isWorthAnswers && now.isBefore(answersBy)) {
       return waitUntil(answersBy);
     }
-    // The workers that a growing sample has yet to find are taken to be like the known ones.
+    // While the sample is still widening, more workers will be discovered. Assume that they
+    // resemble the known ones.
     double reach = Math.max(1, (double) registry.offers().inReach(now) / options.size());
     if (!isTried
         && policy(job.spec()) == SelectionPolicy.SOONEST
         && reach * jobsDoneSooner(best, options, now) >= waiting) {
-      return waitUntil(now.plus(part(best.seconds, LOOKS)));
+      return waitUntil(now.plus(part(best.seconds, RECHECKS_PER_RUN)));
     }
     return Optional.of(new Choice(best.worker, ranked.reason));
   }
 
   /**
-   * Chooses a worker that holds a job until one of its slots is free, which is the one that will
-   * finish it first. That is done only when no worker has a slot to bid, and the others would not
-   * have emptied the queue by then.
+   * Chooses a worker to hold the job until one of its slots is free, preferring the worker that
+   * would finish it first. A job is held only if no worker has a slot to bid, and the other workers
+   * would not drain the queue in the meantime.
    *
    * @param waiting the number of waiting jobs of this kind, this one included
-   * @return the choice, or empty if the job has to wait here
+   * @return the choice, or empty if the job has to wait at the requester
    */
   Optional<Choice> chooseHolder(WaitingJob job, WorkerRegistry registry, int waiting, Instant now) {
     JobSpec spec = job.spec();
@@ -182,7 +196,7 @@ final class Matching {
       return Optional.empty();
     }
     List<KnownWorker> eligible = eligible(job, registry, now);
-    if (eligible.stream().anyMatch(worker -> worker.free(now) == 0 && worker.hasRoom())) {
+    if (eligible.stream().anyMatch(worker -> worker.free(now) == 0 && worker.hasSpareCapacity())) {
       return Optional.empty();
     }
     return eligible.stream()
@@ -196,8 +210,8 @@ final class Matching {
   }
 
   /**
-   * Whether a worker would finish so many further jobs before the others could have done the rest
-   * and the last of these.
+   * Whether the holder would finish {@code count} additional jobs before the other workers could
+   * drain the rest of the queue and run the last of those jobs themselves.
    */
   boolean isHeldInTime(
       WaitingJob job,
@@ -222,33 +236,35 @@ final class Matching {
   }
 
   private Optional<Choice> waitUntil(Instant instant) {
-    lookAgainAt = min(lookAgainAt, instant);
+    recheckAt = min(recheckAt, instant);
     return Optional.empty();
   }
 
   private boolean isDelayedUntil(Instant instant, Instant now) {
     if (now.isBefore(instant)) {
-      lookAgainAt = min(lookAgainAt, instant);
+      recheckAt = min(recheckAt, instant);
     }
     return now.isBefore(instant);
   }
 
   private static Duration part(double seconds, int parts) {
-    return max(MIN_PATIENCE, min(Duration.ofNanos((long) (seconds * 1e9 / parts)), MAX_PATIENCE));
+    return max(MIN_WAIT, min(Duration.ofNanos((long) (seconds * 1e9 / parts)), MAX_WAIT));
   }
 
   private SelectionPolicy policy(JobSpec job) {
     return Objects.requireNonNullElse(job.options().policy(), defaultPolicy);
   }
 
-  /** The workers that may have this job now, whether they are free or busy. */
+  /** Returns the workers that are eligible for the job now, whether they are free or busy. */
   List<KnownWorker> eligible(WaitingJob job, WorkerRegistry registry, Instant now) {
     List<KnownWorker> workers = new ArrayList<>(registry.workers());
-    workers.removeIf(one -> !(one.isPresent(now) || one.hasRoom()) || !job.mayStartAt(one, now));
+    workers.removeIf(
+        one -> !(one.isPresent(now) || one.hasSpareCapacity()) || !job.mayStartAt(one, now));
     workers.removeIf(one -> isDelayedUntil(registry.throttle().nextAt(one.id()), now));
     workers.removeIf(one -> isDelayedUntil(registry.quarantine().allowedFrom(one, job, now), now));
     if (workers.stream()
-        .anyMatch(one -> !job.hasTried(one.id()) && (one.free(now) > 0 || one.hasRoom()))) {
+        .anyMatch(
+            one -> !job.hasTried(one.id()) && (one.free(now) > 0 || one.hasSpareCapacity()))) {
       workers.removeIf(one -> job.hasTried(one.id()));
     }
     return workers;
@@ -260,7 +276,7 @@ final class Matching {
     List<Option> options = new ArrayList<>();
     double overrun = registry.overrun(usual, now);
     for (KnownWorker worker : eligible(job, registry, now)) {
-      double least = Math.max(EQUAL_SECONDS, worker.secondsBeside(overrun, usual));
+      double least = Math.max(EQUAL_SECONDS, worker.secondsWithOverrun(overrun, usual));
       double seconds = Math.max(worker.expectedSeconds(job.spec(), usual, now), least);
       long missed =
           soft.isEmpty()
@@ -306,7 +322,8 @@ final class Matching {
   }
 
   /**
-   * The seconds of work that a worker has done, plus an estimate for our attempts that run there.
+   * The seconds of work that a worker has done, plus an estimate for our attempts that are running
+   * there.
    */
   private double work(Option option) {
     return workDone.applyAsDouble(option.worker.id()) + option.worker.running() * option.seconds;

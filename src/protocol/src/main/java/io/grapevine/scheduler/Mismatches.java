@@ -11,18 +11,22 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Decides what follows when a payload does not fit a worker's schema. During a rolling deployment
- * the workers of one type have different schemas, so each schema may reject a job once, and that
- * costs no attempt. The job fails when the schemas of all connected workers have rejected it.
+ * Decides what happens when a payload does not match a worker's schema. During a rolling
+ * deployment, the workers of one work type may have different schema versions. Each version may
+ * therefore reject a job once without using up an attempt. The job fails when the schemas of all
+ * connected workers have rejected it.
  *
- * <p>A worker that has bid for such jobs and has just been lost still counts. Otherwise a short
- * outage of the first upgraded worker would fail the children that it has made with a new
- * parameter.
+ * <p>A worker that has bid for such jobs and was lost only recently still counts as connected.
+ * Otherwise a short outage of the first upgraded worker would fail the child jobs that it created
+ * with a new parameter.
  */
 record Mismatches(AttemptBudget attempts, WorkerRegistry registry) {
   static final Duration LOST_WORKER_GRACE = Duration.ofMinutes(5);
 
-  /** Whether this worker would reject the job. That is unknown before its first bid. */
+  /**
+   * Whether the worker's schema has already rejected the job. False before the worker's first bid,
+   * when its schema is unknown.
+   */
   boolean rulesOut(KnownWorker worker) {
     return worker.attributes().find(Failure.SCHEMA_ATTRIBUTE).filter(this::hasRejected).isPresent();
   }
@@ -40,7 +44,8 @@ record Mismatches(AttemptBudget attempts, WorkerRegistry registry) {
   }
 
   /**
-   * Whether no connected worker is left. One that is unable to work for the moment still counts.
+   * Whether the schemas of all connected workers have rejected the job. Temporarily unavailable
+   * workers count as connected.
    */
   boolean areUnanimous(JobSpec job, Instant now) {
     List<PeerId> connected = new ArrayList<>();

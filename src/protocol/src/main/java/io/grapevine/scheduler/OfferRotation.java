@@ -14,16 +14,16 @@ import java.util.SequencedSet;
 import java.util.Set;
 
 /**
- * Limits how many kinds of jobs ask for slots at once. A client can make up any number of kinds,
- * and each one that asks costs gossip, and time at every worker. A kind keeps its turn as long as
- * no other waits for one, and the waiting kinds are served by round robin over their clients and
- * priorities.
+ * Limits how many kinds of jobs publish offers concurrently. A client can create any number of
+ * kinds, and each offer causes gossip traffic and work for every worker. A kind keeps its turn as
+ * long as no other kind is waiting, and waiting kinds are served round robin by client and
+ * priority.
  */
 final class OfferRotation {
   private final int maxKinds;
   private final Duration length;
 
-  /** The kinds whose turn it is, with the end of that turn, the earliest first. */
+  /** The kinds that may currently publish offers, each with the end of its turn, earliest first. */
   private final SequencedMap<Kind, Instant> asking = new LinkedHashMap<>();
 
   private final SequencedMap<Account, SequencedSet<Kind>> waiting = new LinkedHashMap<>();
@@ -36,7 +36,7 @@ final class OfferRotation {
     this.length = length;
   }
 
-  /** Lets a kind take turns until it is removed, unless it does so already. */
+  /** Adds a kind to the rotation, unless it is already present. */
   void add(Kind kind, JobSpec first) {
     if (accounts.putIfAbsent(kind, new Account(first.client(), first.options().priority()))
         == null) {
@@ -58,7 +58,9 @@ final class OfferRotation {
     }
   }
 
-  /** Passes on the turns that are free or over, and returns the kinds whose turn begins. */
+  /**
+   * Assigns free and expired turns to waiting kinds, and returns the kinds whose turn starts now.
+   */
   Set<Kind> advance(Instant now) {
     Set<Kind> begun = new LinkedHashSet<>();
     while (!waiting.isEmpty() && (asking.size() < maxKinds || !now.isBefore(nextChange()))) {
@@ -76,22 +78,24 @@ final class OfferRotation {
     return begun;
   }
 
-  /** The kinds whose turn it is. */
+  /** Returns the kinds that may currently publish offers. */
   Set<Kind> asking() {
     return asking.keySet();
   }
 
-  /** Whether it is the turn of this kind, and others wait for theirs. */
+  /** Whether this kind currently has a turn while other kinds are waiting. */
   boolean isCrowded(Kind kind) {
     return !waiting.isEmpty() && asking.containsKey(kind);
   }
 
-  /** When to call {@link #advance} again; the far future if no kind waits. */
+  /**
+   * Returns when {@link #advance} must be called again; {@code Instant.MAX} if no kind is waiting.
+   */
   Instant nextChange() {
     return waiting.isEmpty() || asking.isEmpty() ? Instant.MAX : asking.firstEntry().getValue();
   }
 
-  /** The kinds that ask or wait for their turn. */
+  /** Returns all kinds in the rotation, whether active or waiting. */
   Set<Kind> kinds() {
     return accounts.keySet();
   }

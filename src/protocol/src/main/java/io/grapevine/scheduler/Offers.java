@@ -16,43 +16,54 @@ import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The offers for one kind of job, and the answers to the latest one. One offer asks for slots for
- * all waiting jobs, when no slot is good for them. The offer is repeated after growing delays, and
- * sooner when twice as many jobs wait.
+ * Tracks the offers for one kind of job, and the responses to the latest offer. When there is no
+ * suitable slot, a single offer requests slots for all waiting jobs. The offer is repeated with
+ * exponential backoff, or sooner if the number of waiting jobs doubles.
  *
- * <p>In a large network two costs need a limit. Gossip carries each offer to every worker of the
- * type, so the delays grow with the number of workers. And each answer needs a connection, so only
- * a {@link Sample} answers. It is meant to hold 32 workers that can do the jobs, and up to 256 if
- * many jobs wait or if they wait for long.
+ * <p>In a large network, two costs must be limited. Gossip carries each offer to every worker of
+ * the type, so the delays grow with the number of workers. And each response needs a connection, so
+ * only a {@link Sample} of the workers responds. The sample is sized to contain 32 workers that can
+ * run the jobs, and up to 256 if many jobs are waiting or they have waited for a long time.
  *
- * <p>The width of the sample follows from an estimate of the suitable workers. At first these are
- * all that announce the type; then the answers correct that. For example, 3 000 workers announce a
- * type, and the jobs need a GPU, which five of them have. The first offer asks 32 and gets only
- * refusals. So suitable workers are rare, and the second offer asks all. It gets five bids, and
- * refusals only from the first 32 again.
+ * <p>The sample's width is derived from an estimate of the number of suitable workers. Initially
+ * this is every worker that announces the type; the responses then refine the estimate. For
+ * example, 3 000 workers announce a type, but the jobs need a GPU, which only five of them have.
+ * The first offer samples 32 workers and gets only refusals. This shows that suitable workers are
+ * rare, so the second offer samples all workers. It gets five bids, and only the original 32
+ * workers send refusals.
  */
 final class Offers {
-  /** The fewest suitable workers that a sample is meant to hold. */
+  /** The minimum target for the number of suitable workers in a sample. */
   static final int MIN_ASKED = 32;
 
   /**
-   * The most suitable workers that a sample is meant to hold. Their connections, plus those for
-   * gossip, stay within a host's connection limit.
+   * The maximum target for the number of suitable workers in a sample. Their connections, plus
+   * those for gossip, stay within a host's connection limit.
    */
   static final int MAX_ASKED = 256;
 
-  /** If there are no more workers than this, each offer asks all: one may be much faster. */
+  /**
+   * With up to this many workers, every offer includes all of them, because one may be much faster
+   * than the rest.
+   */
   private static final int MAX_UNSAMPLED = 64;
 
-  /** An offer that was answered and has left jobs waiting is followed by one this much wider. */
+  /**
+   * The factor by which the sample grows when an offer received responses but jobs are still
+   * waiting.
+   */
   private static final int WIDENING = 4;
 
   /**
-   * The sample has one worker for this many waiting jobs, since most machines have several slots.
+   * The number of waiting jobs per sampled worker. It is above 1 because most machines have several
+   * slots.
    */
   private static final int JOBS_PER_WORKER = 2;
 
-  /** The first delay before an offer is repeated. By then the answers have come. */
+  /**
+   * The initial delay before an offer is repeated, which is long enough for the responses to
+   * arrive.
+   */
   private static final Scaled MIN_DELAY = new Scaled(Duration.ofMillis(100), Duration.ofSeconds(1));
 
   /**
@@ -61,7 +72,7 @@ final class Offers {
    */
   private static final Scaled MAX_DELAY = new Scaled(Duration.ofSeconds(2), Duration.ofSeconds(4));
 
-  /** Shortest time between two offers of a kind, however many jobs come. */
+  /** The minimum interval between two offers of a kind, regardless of how many jobs arrive. */
   private static final Scaled MIN_INTERVAL =
       new Scaled(Duration.ofMillis(5), Duration.ofMillis(500));
 
@@ -71,7 +82,10 @@ final class Offers {
    */
   private static final Scaled REFRESH = new Scaled(Duration.ofSeconds(2), Duration.ofMinutes(1));
 
-  /** The first answers for a kind may take this much longer: workers have to open their streams. */
+  /**
+   * Extra time allowed for the first responses for a kind, because workers must first open their
+   * streams.
+   */
   private static final Duration FIRST_ANSWERS = Duration.ofMillis(250);
 
   /** The workers that have answered since the latest offer, and whether each is suitable. */
@@ -80,10 +94,13 @@ final class Offers {
   private final Map<PeerId, Refusal> refusals = new LinkedHashMap<>();
   private Instant askedAt = Instant.EPOCH;
 
-  /** The first offer since a suitable worker last answered; the far future if there is none. */
+  /**
+   * The time of the first offer since a suitable worker last responded; {@code Instant.MAX} if
+   * there is none.
+   */
   private Instant unansweredSince = Instant.MAX;
 
-  /** The number of peers that announced the type at the latest offer. */
+  /** The number of peers that announced the work type at the time of the latest offer. */
   private int announced;
 
   private Instant firstAskedAt = Instant.MAX;
@@ -92,22 +109,34 @@ final class Offers {
   private int expected;
   private int recipients = -1;
 
-  /** The sample of the latest offer; absent if that named its workers, or if there was none. */
+  /**
+   * The sample of the latest offer; null if that offer listed specific workers, or if there has
+   * been no offer.
+   */
   private @Nullable Sample sample;
 
-  /** The suitable workers that the latest sample was meant to hold. */
+  /** The target number of suitable workers for the latest sample. */
   private int wanted;
 
-  /** The workers of the type, all of which hear an offer. */
+  /** The number of workers of this type, all of which receive each offer. */
   private int audience;
 
-  /** The suitable workers in the whole network, as the answers suggest; 0 before any have come. */
+  /**
+   * The estimated number of suitable workers in the network, based on the responses; 0 until there
+   * is an estimate.
+   */
   private int suitable;
 
-  /** When the answers of the widest sample have come; the far future while it is narrower. */
+  /**
+   * When the responses to the widest sample are expected to have arrived; {@code Instant.MAX} while
+   * the sample can still grow.
+   */
   private Instant growsUntil = Instant.MIN;
 
-  /** A time that grows in proportion to the workers above {@link #MIN_ASKED}, up to a limit. */
+  /**
+   * A duration that grows in proportion to the number of workers once that exceeds {@link
+   * #MIN_ASKED}, up to a limit.
+   */
   private record Scaled(Duration least, Duration most) {
     Duration among(int workers) {
       return workers <= MIN_ASKED
@@ -125,16 +154,16 @@ final class Offers {
     return askedAt;
   }
 
-  /** Whether it is time to look for workers beside those whose slots are used. */
+  /** Whether it is time to publish an offer to discover workers other than those already in use. */
   boolean isRefreshDue(Instant now) {
     return !now.isBefore(askedAt.plus(REFRESH.among(audience)));
   }
 
   /**
-   * Notes the next offer, and returns its sample.
+   * Records a new offer, and returns its sample.
    *
    * @param capable the number of peers that announce the work type; 0 if none is known
-   * @param start the start position of this requester's samples; absent if the offer names its
+   * @param start the start position of this requester's samples; empty if the offer lists specific
    *     workers
    */
   Sample ask(int waiting, int capable, OptionalInt start, Instant now) {
@@ -166,9 +195,12 @@ final class Offers {
     return sample == null ? Sample.ALL : sample;
   }
 
-  /** Extrapolates from the answers to the whole network. */
+  /**
+   * Estimates the number of suitable workers in the network by extrapolating from the responses.
+   */
   private int suitableIn(Sample asked) {
-    // Silence proves little, since the offer may be lost. So the next sample widens by one step.
+    // If nothing responded, the offer may simply have been lost, so widen the next sample by only
+    // one step.
     int found = answers.isEmpty() ? wanted / WIDENING : 0;
     for (Map.Entry<PeerId, Boolean> answer : answers.entrySet()) {
       found += answer.getValue() && asked.includes(answer.getKey()) ? 1 : 0;
@@ -191,32 +223,38 @@ final class Offers {
     return now.isBefore(growsUntil) ? Math.min(suitable > 0 ? suitable : audience, MAX_ASKED) : 0;
   }
 
-  /** Whether no suitable worker has answered in time, and no worker of the type has come since. */
-  boolean areInVain(int capable, Instant now) {
+  /**
+   * Whether no suitable worker has responded in time, and no new worker of the type has appeared
+   * since.
+   */
+  boolean haveGoneUnanswered(int capable, Instant now) {
     return capable <= announced && !now.minus(MIN_DELAY.most()).isBefore(unansweredSince);
   }
 
-  /** Whether the latest offer is recent enough to tell that a worker is missing. */
+  /**
+   * Whether the latest offer is recent enough to conclude from a lack of bids that no worker is
+   * available.
+   */
   boolean isRecent(Instant now) {
     return now.isBefore(askedAt.plus(MAX_DELAY.most()));
   }
 
-  /** No job waits any more: the next one gets an offer at once. */
+  /** Records that no jobs are waiting, so that the next job triggers an offer immediately. */
   void satisfied() {
     jobs = 0;
   }
 
-  /** Gossip has sent an offer, as {@link SchedulerEvent.OfferPublished} says. */
+  /** Records that an offer was gossiped; see {@link SchedulerEvent.OfferPublished}. */
   void published(int reached, int subscribers) {
     recipients = reached;
-    // The number of workers in a sample is random, so jobs wait for only half of the minimum
-    // target.
+    // A sample may happen to contain fewer workers than intended, so expect only half as many
+    // responses as the minimum target.
     boolean isSampled = sample != null && sample.refusalWidth() < Sample.RING;
     expected = isSampled ? MIN_ASKED / 2 : Math.max(1, subscribers);
   }
 
   /**
-   * Notes an answer.
+   * Records a worker's response to an offer.
    *
    * @param isSuitable whether the worker has bid, or has refused only because it is busy
    */
@@ -228,7 +266,7 @@ final class Offers {
     }
   }
 
-  /** Keeps a refusal, for clients that ask why their job waits. */
+  /** Stores a refusal, so that clients can see why their job is waiting. */
   void refused(Refusal refusal) {
     if (refusals.size() < Job.MAX_BIDS) {
       refusals.put(refusal.worker(), refusal);
@@ -244,7 +282,10 @@ final class Offers {
     return refusals.values();
   }
 
-  /** How many peers got the latest offer at once; -1 before gossip has sent one. */
+  /**
+   * Returns the number of peers that the latest offer was sent to directly; -1 until an offer has
+   * been published.
+   */
   int recipients() {
     return recipients;
   }

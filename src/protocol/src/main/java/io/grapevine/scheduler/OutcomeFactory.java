@@ -29,12 +29,12 @@ import java.util.StringJoiner;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Creates the outcome of a job, with a text for the client. */
+/** Creates the outcome of a job, including a message for the client. */
 final class OutcomeFactory {
-  /** The failure text names at most this many workers, the most recent ones. */
-  private static final int MAX_WORKERS_TOLD = 5;
+  /** The maximum number of workers listed in a failure message. The most recent ones are listed. */
+  private static final int MAX_WORKERS_LISTED = 5;
 
-  /** The maximum combined length of the workers' details in the failure text. */
+  /** The maximum combined length of the workers' error details in a failure message. */
   private static final int MAX_DETAILS_LENGTH = 1_500;
 
   private final JobSpec spec;
@@ -47,7 +47,7 @@ final class OutcomeFactory {
     this.attempts = attempts;
   }
 
-  /** The status that follows from a failure that the requester has found itself. */
+  /** Maps a failure that the requester detected itself to the job's final status. */
   private static JobStatus status(@Nullable Failure failure) {
     return failure == null
         ? JobStatus.SUCCEEDED
@@ -59,12 +59,15 @@ final class OutcomeFactory {
         };
   }
 
-  /** A worker delivered a result. */
+  /** Creates the outcome of a job whose worker delivered a result. */
   Outcome delivered(Attempt attempt, Receipt receipt) {
     return outcome(JobStatus.SUCCEEDED, Optional.of(attempt), null, receipt);
   }
 
-  /** A handler failed, and no other worker may or need try. */
+  /**
+   * Creates the outcome of a job whose handler failed and that will not be retried on another
+   * worker.
+   */
   Outcome workFailed(Attempt attempt, Failure failure) {
     boolean isRetryable = failure.retryable() && mayRunAgain();
     return outcome(
@@ -82,32 +85,32 @@ final class OutcomeFactory {
     return spec.options().delivery() == Delivery.AT_LEAST_ONCE || attempts.starts() == 0;
   }
 
-  /** No attempt is left. */
+  /** Creates the outcome of a job that has used up its attempts. */
   Outcome usedUp() {
     return exhausted("The job " + tries());
   }
 
   /**
-   * The next retry would begin after the job's deadline.
+   * Creates the outcome of a job whose next retry would start after its deadline.
    *
    * @param wait the time until a worker may try the job again
    */
   Outcome retryTooLate(Duration wait, Duration timeLeft) {
     String detail =
-        ("The next retry may begin in %s, but the job has only %s left. Submit it with a longer"
-                + " timeout, or later. The job %s")
+        ("The next retry cannot start for another %s, but the job has only %s left. Submit it with"
+                + " a longer timeout, or try again later. The job %s")
             .formatted(seconds(wait), seconds(timeLeft), tries());
     return exhausted(detail);
   }
 
-  /** Each worker has tried, and would fail again. */
+  /** Creates the outcome of a job that every worker has tried and would fail again. */
   Outcome noWorkerLeft() {
     return exhausted("No worker can do the job. " + latestEnds());
   }
 
   /**
-   * The code is INPUT_REJECTED if the last attempt rejected the input, since that tells the client
-   * what to fix.
+   * Creates the outcome of a job that cannot be retried any further. The code is INPUT_REJECTED if
+   * the last attempt rejected the input, since that tells the client what to fix.
    */
   private Outcome exhausted(String detail) {
     FailureCode code =
@@ -118,7 +121,10 @@ final class OutcomeFactory {
     return retryable(attempts.last(), code, lastError() + detail);
   }
 
-  /** The error of the last attempt that began, on a line of its own; empty if it reported none. */
+  /**
+   * Returns the error of the last started attempt, followed by a newline; empty if it reported
+   * none.
+   */
   private String lastError() {
     return lastFailure()
         .map(
@@ -137,17 +143,17 @@ final class OutcomeFactory {
   }
 
   private String tries() {
-    return "was awarded %s and started %s, without success. How it ended: %s"
+    return "was awarded %s and started %s, without success. Latest attempts: %s"
         .formatted(times(attempts.all().size()), times(attempts.starts()), latestEnds());
   }
 
-  /** How the job ended at the latest workers. */
+  /** Describes how the last attempt ended on each of the most recent workers. */
   private String latestEnds() {
     return ends(latestAttempts());
   }
 
   private Collection<Attempt> latestAttempts() {
-    SequencedMap<PeerId, Attempt> latest = new BoundedMap<>(MAX_WORKERS_TOLD);
+    SequencedMap<PeerId, Attempt> latest = new BoundedMap<>(MAX_WORKERS_LISTED);
     attempts.all().forEach(attempt -> latest.putLast(attempt.worker, attempt));
     return latest.values();
   }
@@ -175,10 +181,10 @@ final class OutcomeFactory {
     return text.toString();
   }
 
-  /** A worker was lost after it may have started, and the job must not run twice. */
+  /** Creates the outcome of an at-most-once job whose worker was lost after it may have started. */
   Outcome possiblyStarted(Attempt last) {
     String detail =
-        "A worker may have started the job, which is to run at most once: " + ends(List.of(last));
+        "A worker may have started the job, which must run at most once: " + ends(List.of(last));
     return failed(Optional.of(last), permanent(FailureCode.POSSIBLY_STARTED, lastError() + detail));
   }
 
@@ -190,40 +196,40 @@ final class OutcomeFactory {
   /**
    * The outcome of a job that reached its deadline after at least one award.
    *
-   * @param last the attempt that was open then, if one was
+   * @param last the attempt that was open at the deadline, if any
    */
   Outcome expired(Optional<Attempt> last) {
-    String detail = "The job was not done within its " + seconds(spec.timeout()) + ".";
+    String detail = "The job did not finish within its timeout of " + seconds(spec.timeout()) + ".";
     if (last.isEmpty()) {
       detail = lastError() + detail + " It " + tries();
     }
     return retryable(last, FailureCode.DEADLINE_EXCEEDED, detail);
   }
 
-  /** The deadline passed while all workers for the job were busy. */
+  /** Creates the outcome of a job that expired while all its workers were busy. */
   Outcome expiredWaiting() {
     return retryable(
         Optional.empty(),
         FailureCode.DEADLINE_EXCEEDED,
-        "All workers for this job were busy for its whole timeout of %s. Submit it with a longer timeout, or add a worker."
+        "All workers for this job were busy for its entire timeout of %s. Submit it with a longer timeout, or add a worker."
             .formatted(seconds(spec.timeout())));
   }
 
-  /** The deadline passed before the workers were asked. */
+  /** Creates the outcome of a job that expired before it was offered to any worker. */
   Outcome expiredUnoffered() {
     return retryable(
         Optional.empty(),
         FailureCode.DEADLINE_EXCEEDED,
-        "The timeout of %s ended before it was this job's turn, because its requester was stopped or had too many other jobs. Submit it with a longer timeout."
+        "The timeout of %s expired before the job was offered to workers, because its requester was stopped or had too many other jobs. Submit it with a longer timeout."
             .formatted(seconds(spec.timeout())));
   }
 
-  /** The deadline passed while the job waited for a limit. */
+  /** Creates the outcome of a job that expired while it was blocked by a limit. */
   Outcome expiredAtLimit(String limit) {
     return retryable(
         Optional.empty(),
         FailureCode.DEADLINE_EXCEEDED,
-        "A limit held the job back for its whole timeout of %s. Submit it with a longer timeout, or later. %s"
+        "A limit blocked the job for its entire timeout of %s. Submit it with a longer timeout, or try again later. %s"
             .formatted(seconds(spec.timeout()), limit));
   }
 
@@ -233,26 +239,29 @@ final class OutcomeFactory {
   }
 
   /**
-   * The deadline passed, and no worker could or would do the job.
+   * Creates the outcome of a job that expired because no worker was able or willing to run it.
    *
    * @param recipients the number of peers that got the latest offer
    */
   Outcome refused(Collection<Refusal> refusals, int recipients) {
     return refusals.isEmpty()
         ? retryable(
-            Optional.empty(), FailureCode.NO_WORKERS, recipients > 0 ? silence() : emptiness())
+            Optional.empty(),
+            FailureCode.NO_WORKERS,
+            recipients > 0 ? noAnswerMessage() : noPeersMessage())
         : retryable(Optional.empty(), FailureCode.ALL_REFUSED, reasons(refusals));
   }
 
-  private String emptiness() {
-    return ("No peer that does %s work could be reached. Check that one is running, that it knows"
-            + " this work type, and that it is connected to the same network as this peer.")
+  private String noPeersMessage() {
+    return ("No worker for the type %s could be reached. Check that one is running, that it"
+            + " supports this work type, and that it is connected to the same network as this"
+            + " peer.")
         .formatted(spec.type());
   }
 
-  private String silence() {
-    return ("The job was offered to peers that do %s work, but none of them answered. Check that"
-            + " they are alive, can dial this peer and are among the workers that it accepts.")
+  private String noAnswerMessage() {
+    return ("The job was offered to workers for the type %s, but none of them answered. Check that"
+            + " they are running, can dial this peer and are allowed to work for it.")
         .formatted(spec.type());
   }
 

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Limits how often the progress of an attempt is recorded in the job's history. The first reports
- * are recorded soon, for a client that watches; the more records there are, the longer the
- * intervals. A report that comes too early waits for the next heartbeat, so the latest one is never
+ * are recorded promptly for clients that are watching, and the interval grows with the number of
+ * records. A report that arrives too early waits for the next heartbeat, so the latest one is never
  * lost.
  */
 final class ProgressThrottle {
@@ -17,8 +17,8 @@ final class ProgressThrottle {
   static final Duration INTERVAL = Duration.ofMillis(250);
 
   /**
-   * The interval quadruples after every this many records. An hour of two reports per second thus
-   * leaves about 860 records.
+   * The interval quadruples each time this number of records has been written. Two reports per
+   * second for an hour thus produce about 860 records.
    */
   static final int STEP = 240;
 
@@ -29,7 +29,10 @@ final class ProgressThrottle {
   private @Nullable Progress latest;
   private @Nullable Progress pending;
 
-  /** Adds the report of a heartbeat, if it has a new one. Returns what is to be recorded now. */
+  /**
+   * Processes a heartbeat's progress report, if any, and returns the progress that should be
+   * recorded now.
+   */
   Optional<Progress> heard(@Nullable Progress report, Instant now) {
     if (report != null && !report.equals(latest)) {
       latest = report;

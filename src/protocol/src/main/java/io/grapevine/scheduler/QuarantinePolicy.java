@@ -7,40 +7,49 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Decides which jobs a failing worker still gets. A broken machine fails at once, so it is always
- * the free one, and would otherwise use up the attempts of a whole backlog. Two rules prevent that:
+ * Decides which jobs a failing worker still gets. A broken machine fails immediately, so it always
+ * has a free slot, and would otherwise use up the attempts of a whole backlog. Two rules prevent
+ * that:
  *
  * <ol>
- *   <li>A worker that keeps failing a type which another worker does well is in
- *       <em>quarantine</em>: until it succeeds, it gets only occasional trial jobs, and no final
- *       attempt. Ten minutes after the other worker last worked, it counts as the only machine, so
- *       its jobs may fail.
+ *   <li>A worker that keeps failing a work type that another worker runs successfully is in
+ *       <em>quarantine</em>. Until it succeeds, it gets only occasional trial jobs, and never a
+ *       job's last attempt. Once the other worker has been inactive for ten minutes, the quarantine
+ *       is lifted, and jobs may fail on the remaining worker.
  *   <li>If only one worker has failed a job, the last attempt waits for another worker that is busy
  *       or was available within the last minute.
  * </ol>
  *
- * <p>For example, a laptop converts videos and is closed, and the desktop then fails thirty files
- * in a row. It may have lost its decoder, or the files may be bad, and no error code can tell
- * which. So the backlog waits ten minutes for the laptop, and then the desktop gets all of it.
+ * <p>For example, a laptop that was converting videos goes offline, and the desktop then fails
+ * thirty files in a row. The desktop may have lost its decoder, or the files may be bad, and no
+ * error code can distinguish the two. So the backlog waits ten minutes for the laptop, and then the
+ * desktop gets all of it.
  *
  * <p>No rule can be right in both cases, so these rules are kept simple on purpose: a job that
- * fails visibly can be retried, which is better than a long stall. {@link Reliability} has the
- * statistics behind "keeps failing".
+ * fails visibly can be retried, which is better than a long stall. {@link Reliability} defines the
+ * statistical test for "keeps failing".
  */
 record QuarantinePolicy(WorkerRegistry registry) {
-  /** How long after its last work other workers are still compared with a worker. */
+  /**
+   * How long after its last work a worker still serves as the baseline that other workers are
+   * compared with.
+   */
   private static final Duration BASELINE_TIME = Duration.ofMinutes(10);
 
-  /** How long a last attempt waits for a worker that has left, or that does not start it. */
+  /**
+   * How long a job's last attempt waits for a worker that has gone offline, or that does not start
+   * the job when it is awarded.
+   */
   private static final Duration LAST_ATTEMPT_WAIT = Duration.ofMinutes(1);
 
   /**
-   * A job whose last attempt waits for another worker stays in the store this long, if memory is
-   * scarce. Otherwise the worker that has failed it would claim it again at once.
+   * How long a job stays in the store if it was moved there to save memory while its last attempt
+   * was waiting for another worker. Without this delay, the job would immediately be claimed again
+   * for the worker on which it failed.
    */
   static final Duration LAST_ATTEMPT_DELAY = Duration.ofSeconds(30);
 
-  /** Whether a worker keeps failing while another one that suits the job does well. */
+  /** Whether the worker keeps failing while another worker that could run the job is healthy. */
   boolean isInQuarantine(KnownWorker worker, WaitingJob job, Instant now) {
     return isOutlier(worker, job::suits, now);
   }
@@ -53,8 +62,9 @@ record QuarantinePolicy(WorkerRegistry registry) {
   }
 
   /**
-   * The time from which the quarantine lets a worker have a job: {@code Instant.MIN} if it is not
-   * in quarantine, {@code Instant.MAX} for a last attempt, and otherwise that of its next trial.
+   * Returns the earliest time at which the quarantine allows the worker to get the job: {@code
+   * Instant.MIN} if it is not in quarantine, {@code Instant.MAX} for a last attempt, and otherwise
+   * the time of its next trial.
    */
   Instant allowedFrom(KnownWorker worker, WaitingJob job, Instant now) {
     if (!isInQuarantine(worker, job, now)) {
@@ -65,9 +75,9 @@ record QuarantinePolicy(WorkerRegistry registry) {
   }
 
   /**
-   * The workers for which a job's last attempt waits, if one other worker has failed all earlier
-   * attempts. A worker that does much worse than that one is not worth the wait, and neither is one
-   * that only returns jobs.
+   * Returns the workers that a job's last attempt should wait for, if all earlier attempts failed
+   * on a single worker. This excludes workers that are much less reliable than that worker, and
+   * workers that only return jobs unfinished.
    */
   List<KnownWorker> awaitedForLastAttempt(WaitingJob job, AttemptBudget attempts, Instant now) {
     KnownWorker failed = attempts.onlyWorkerBeforeLastStart().map(registry::worker).orElse(null);
@@ -77,9 +87,9 @@ record QuarantinePolicy(WorkerRegistry registry) {
     return registry.workers().stream()
         .filter(it -> it != failed && job.suits(it))
         .filter(it -> now.isBefore(it.availableAt().plus(LAST_ATTEMPT_WAIT)))
-        .filter(it -> !it.reliability().isOutlierBeside(failed.reliability().failureRate()))
+        .filter(it -> !it.reliability().isOutlierComparedTo(failed.reliability().failureRate()))
         .filter(it -> !isInQuarantine(it, job, now))
-        .filter(it -> !it.returnsJobs() || hasWorkedLately(it, now))
+        .filter(it -> !it.returnsJobs() || hasWorkedRecently(it, now))
         .filter(it -> !attempts.hasLeftUnstarted(it.id(), now.minus(LAST_ATTEMPT_WAIT)))
         .filter(it -> !registry.throttle().nextAt(it.id()).isAfter(now.plus(LAST_ATTEMPT_WAIT)))
         .toList();
@@ -89,14 +99,15 @@ record QuarantinePolicy(WorkerRegistry registry) {
     Reliability own = worker.reliability();
     return own.isSuspect()
         && registry.workers().stream()
-            .filter(it -> hasWorkedLately(it, now))
-            // A worker on its first job proves little, so it counts only against another newcomer.
+            .filter(it -> hasWorkedRecently(it, now))
+            // A worker without any success is a weak baseline. Use it only to judge a worker that
+            // has not succeeded either.
             .filter(it -> it.reliability().hasSucceeded() || (it.hasRun() && !own.hasSucceeded()))
-            .filter(it -> own.isOutlierBeside(it.reliability().failureRate()))
+            .filter(it -> own.isOutlierComparedTo(it.reliability().failureRate()))
             .anyMatch(isSuitable);
   }
 
-  private static boolean hasWorkedLately(KnownWorker worker, Instant now) {
+  private static boolean hasWorkedRecently(KnownWorker worker, Instant now) {
     return now.isBefore(worker.productiveAt().plus(BASELINE_TIME));
   }
 }

@@ -5,22 +5,23 @@ import static io.grapevine.limits.Comparables.min;
 import java.time.Duration;
 
 /**
- * Time limits of a requester that tries to reach a worker that may have the job, after a lost
- * connection or a restart.
+ * The time limits for reconnecting to a worker that may still have a job, after a lost connection
+ * or a restart of the requester.
  *
- * @param limit the shortest search after a restart
- * @param lossLimit how long a worker that has closed its connection is dialled before the job may
- *     move; never longer than the rest of the lease
- * @param delay the delay before a dial that follows a failed one; doubles each time up to {@code
+ * @param limit the minimum time spent redialling after a restart
+ * @param lossLimit how long a worker that closed its connection is redialled before the job may
+ *     fail over; capped at the remainder of the lease
+ * @param delay the delay before redialling after a failed dial; doubles each time up to {@code
  *     maxDelay}
  * @param maxDelay the longest such delay
- * @param grace the time to ask for a result after a restart, even if the job's time is over by then
+ * @param grace the time allowed for fetching a result after a restart, even if the job's deadline
+ *     has passed
  */
 public record ReconnectPolicy(
     Duration limit, Duration lossLimit, Duration delay, Duration maxDelay, Duration grace) {
   /**
    * The maximum number of reconnections in a row that each last less than a lease. Without a limit,
-   * a worker could accept the award and break the connection for ever.
+   * a worker could keep accepting the award and dropping the connection indefinitely.
    */
   static final int MAX_IN_A_ROW = 8;
 

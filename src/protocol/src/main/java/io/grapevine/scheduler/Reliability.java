@@ -13,14 +13,15 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How well one worker does one work type. The {@link QuarantinePolicy} decides what follows.
+ * Tracks how reliably one worker runs one work type. The {@link QuarantinePolicy} acts on these
+ * statistics.
  *
- * <p>Error codes cannot tell a broken worker from bad input, because a worker without a decoder
- * takes every file for damaged. So this is outlier detection: failures in a row count against a
- * worker only if another one would hardly have had so many. For example, three are enough beside a
- * worker that never fails, whereas it takes fourteen if that one fails every other job, too. A
- * worker is compared only with a better one, so the best is never in quarantine, and a backlog that
- * fails everywhere still ends.
+ * <p>Error codes cannot distinguish a broken worker from bad input: a worker without a decoder
+ * reports every file as damaged. This class therefore uses outlier detection: consecutive failures
+ * count against a worker only if they would be very unlikely on another worker. For example, three
+ * failures are enough if the other worker never fails, whereas fourteen are needed if it fails
+ * every second job. A worker is compared only with better ones, so the best worker is never in
+ * quarantine, and a backlog that fails everywhere still drains.
  *
  * <p>A worker in quarantine gets one <em>trial</em> job after each interval, like a half-open
  * circuit breaker. The interval begins at a second, and doubles with each failed trial. Any success
@@ -31,11 +32,15 @@ final class Reliability {
   private static final int MIN_FAILURES = 3;
 
   /**
-   * A worker that is lost or times out has wasted much time, so that counts as so many failures.
+   * The number of failures that a lost or timed-out attempt counts as, because it wastes much more
+   * time.
    */
   private static final int SILENCE_WEIGHT = 10;
 
-  /** Failures in a row are no accident if their probability at another worker is below this. */
+  /**
+   * The significance level: consecutive failures are not attributed to chance if their probability
+   * on another worker is below this value.
+   */
   private static final double SIGNIFICANCE = 1e-4;
 
   /** The weight of the latest attempt in the failure rate. */
@@ -46,13 +51,16 @@ final class Reliability {
 
   private static final int MAX_ERROR_LENGTH = 300;
 
-  /** One crash loses all attempts of a worker, so the losses within this time count as one. */
+  /**
+   * Losses within this period count as a single failure, because one crash ends all of a worker's
+   * attempts at once.
+   */
   private static final Duration ONE_CRASH = Duration.ofSeconds(10);
 
   private boolean hasSucceeded;
   private long failuresInRow;
 
-  /** The same failures, each with its weight. */
+  /** The weighted count of the consecutive failures. */
   private long weightInRow;
 
   private Instant lostAt = Instant.MIN;
@@ -77,7 +85,7 @@ final class Reliability {
     isOnTrial = false;
   }
 
-  /** Counts an attempt that has ended by a fault of its handler or its worker. */
+  /** Records an attempt that failed because of its handler or its worker. */
   void failed(JobId job, AttemptEnd end, String error, Instant now) {
     if (isOnTrial) {
       interval = interval.next();
@@ -98,12 +106,15 @@ final class Reliability {
     lastError = WellFormedText.shortened(error, MAX_ERROR_LENGTH);
   }
 
-  /** Whether it has failed enough to be compared with other workers. */
+  /** Whether the worker has failed often enough to be compared with other workers. */
   boolean isSuspect() {
     return weightInRow >= MIN_FAILURES;
   }
 
-  /** Whether it has failed often enough to tell an operator, which one crash is not. */
+  /**
+   * Whether the worker has failed often enough to be reported to an operator. A single crash is not
+   * enough.
+   */
   boolean keepsFailing() {
     return failuresInRow >= MIN_FAILURES;
   }
@@ -113,8 +124,11 @@ final class Reliability {
     return failureRate;
   }
 
-  /** Whether this worker belongs in quarantine beside one with that failure rate. */
-  boolean isOutlierBeside(double otherRate) {
+  /**
+   * Whether this worker is an outlier that belongs in quarantine, compared to a worker with the
+   * given failure rate.
+   */
+  boolean isOutlierComparedTo(double otherRate) {
     return isSuspect()
         && otherRate < failureRate
         && Math.pow(otherRate, (double) weightInRow) < SIGNIFICANCE;
@@ -129,7 +143,10 @@ final class Reliability {
     nextTrialAt = now.plus(interval.delay());
   }
 
-  /** Takes back a trial for which the store had no job. */
+  /**
+   * Cancels a trial because the store had no job for it, so that the next trial can start
+   * immediately.
+   */
   void allowTrial() {
     isOnTrial = false;
     nextTrialAt = Instant.MIN;

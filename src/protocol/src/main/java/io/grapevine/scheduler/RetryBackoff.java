@@ -21,26 +21,26 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The backoffs before a job is tried again after its work has failed. Each backoff is twice as long
- * as the one before. The first failure may be the worker's own problem, so only that worker backs
- * off, and another one takes over at once. After failures at two workers the problem is likely
- * outside of them, and all workers back off.
+ * Tracks the backoffs before a failed job is retried. Each backoff is twice as long as the one
+ * before. The first failure may be the worker's own problem, so only that worker backs off, and
+ * another one takes over immediately. After failures at two workers the problem probably lies
+ * elsewhere, and all workers back off.
  *
- * <p>A job whose client has chosen a {@link io.grapevine.job.BackoffPolicy} backs off by that
- * instead. For such a job, this class only keeps the backoffs that single workers have asked for.
+ * <p>If the client has set a {@link io.grapevine.job.BackoffPolicy}, that policy applies instead,
+ * and this class only tracks the backoffs that individual workers requested.
  */
 final class RetryBackoff {
-  /** The backoff end that excludes a worker permanently, because it cannot do the job. */
+  /** A backoff end time that permanently excludes a worker that cannot do the job. */
   static final Instant NEVER = Instant.MAX;
 
-  /** The backoff of a worker after a declined award; twice as long after each further one. */
+  /** A worker's backoff after the first declined award. It doubles with each further decline. */
   private static final Duration DECLINED = Duration.ofMillis(50);
 
   private static final int MAX_DOUBLINGS = 10;
 
   /**
-   * After so many declined awards, all workers share one growing backoff, or many sick ones would
-   * use up the job's awards.
+   * The number of declined awards after which all workers share one growing backoff. Otherwise many
+   * unhealthy workers could exhaust the job's award limit.
    */
   private static final int MANY_DECLINES = 200;
 
@@ -48,12 +48,12 @@ final class RetryBackoff {
   private final Map<PeerId, Instant> ends = new LinkedHashMap<>();
 
   /**
-   * The workers that failed with a code other than {@code UNREACHABLE}. Two of them start a backoff
-   * for all workers.
+   * The workers that failed with a code other than {@code UNREACHABLE}. Once there are two, all
+   * workers back off.
    */
   private final Set<PeerId> broken = new LinkedHashSet<>();
 
-  /** The sum of the backoffs of each worker that has declined. */
+  /** The total backoff time so far for each worker that has declined. */
   private final Map<PeerId, Duration> declinedFor = new LinkedHashMap<>();
 
   private final boolean hasOwnBackoff;
@@ -66,7 +66,7 @@ final class RetryBackoff {
     this.hasOwnBackoff = hasOwnBackoff;
   }
 
-  /** The work failed at a worker. */
+  /** Records that the work failed on a worker, and starts the backoff. */
   void failed(PeerId worker, Failure failure, Instant now, Duration timeLeft) {
     if (failure.schema() != null || failure.code() == FailureCode.PAYLOAD_UNREADABLE) {
       declined(worker, now, timeLeft);
@@ -97,8 +97,9 @@ final class RetryBackoff {
   }
 
   /**
-   * A worker declined the award, or could not be reached: another one may have a free slot. If the
-   * same worker keeps doing that, its backoff grows to an eighth of the time that it has cost.
+   * Starts a short backoff for a worker that declined the award or could not be reached, so that
+   * another worker can be tried. If the same worker keeps declining, its backoff grows to an eighth
+   * of its total backoff time so far.
    */
   void declined(PeerId worker, Instant now, Duration timeLeft) {
     Duration backoff = DECLINED.multipliedBy(1L << Math.min(declines++, MAX_DOUBLINGS));
@@ -112,28 +113,28 @@ final class RetryBackoff {
     }
   }
 
-  /** Lets every worker try at once, except those that cannot do the job. */
+  /** Ends all backoffs immediately, except for workers that can never run the job. */
   void endBackoffs() {
     ends.values().removeIf(NEVER::isAfter);
     commonEnd = Instant.MIN;
   }
 
-  /** Whether this worker has said that it can never do the job. */
+  /** Whether the worker has reported that it can never run the job. */
   boolean rulesOut(PeerId worker) {
     return NEVER.equals(ends.get(worker));
   }
 
-  /** Whether this worker must not have the job yet. */
+  /** Whether a backoff currently prevents this worker from getting the job. */
   boolean isBackingOff(PeerId worker, Instant now) {
     return isBackingOff(now) || now.isBefore(ends.getOrDefault(worker, Instant.MIN));
   }
 
-  /** Whether no worker may have the job yet. */
+  /** Whether a shared backoff currently prevents all workers from getting the job. */
   boolean isBackingOff(Instant now) {
     return now.isBefore(commonEnd);
   }
 
-  /** The workers that must not have the job yet. */
+  /** Returns the workers that currently have an individual backoff. */
   Set<PeerId> backingOff(Instant now) {
     return ends.entrySet().stream()
         .filter(end -> now.isBefore(end.getValue()))

@@ -11,7 +11,7 @@ import java.time.Duration;
  * @param self the requester
  * @param policy how to choose a worker for a job without a policy
  * @param dialTimeout the timeout for dialling a worker and its answer to the award
- * @param lease the least time for which a worker may be silent
+ * @param lease the minimum time for which a worker may be silent before it is considered lost
  * @param reconnect how long to redial a worker that may still have a job
  * @param queue the limits of the jobs in memory
  * @param durable whether jobs survive the end of the process

@@ -25,18 +25,19 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An action that the scheduler asks its driver to carry out, in this order. The driver must not
- * wait for the disk or the network. Answers come as {@link SchedulerEvent}s.
+ * An action that the scheduler asks its driver to perform. Effects must be performed in order,
+ * without blocking on the disk or the network. Their results are reported as {@link
+ * SchedulerEvent}s.
  */
 public sealed interface SchedulerEffect {
 
   /**
    * Add an entry to the history of a job; answered by {@link SchedulerEvent.Stored}, {@link
    * SchedulerEvent.StoreFailed} or, for a submission, {@link SchedulerEvent.Duplicate}. Entries of
-   * one job are written in the order of their numbers. Those that follow each other among the
-   * effects should share a commit.
+   * one job are written in the order of their numbers. Consecutive writes should share a
+   * transaction.
    *
-   * @param write the sequence number of the write among those of all jobs, from 1
+   * @param write the sequence number of the write, counted from 1 across all jobs
    * @param result the job's result, which comes with the entry that concludes a job
    */
   record Write(long write, JobEvent event, @Nullable Content result) implements SchedulerEffect {}
@@ -51,8 +52,8 @@ public sealed interface SchedulerEffect {
    * Claim the first jobs of a lane, one for each grant, and store their {@linkplain #award awards}
    * in the same transaction. It is answered by {@link SchedulerEvent.Claimed}.
    *
-   * @param sample the job for which the matching has chosen the workers
-   * @param awards whether any job may be awarded in the store
+   * @param sample the representative job for which the workers were chosen
+   * @param awards whether the store may award the jobs that it claims
    * @param maxPayloadSize the maximum payload size in bytes; larger jobs move to the lane {@link
    *     Lanes#oversized}
    */
@@ -66,10 +67,11 @@ public sealed interface SchedulerEffect {
       implements SchedulerEffect {
 
     /**
-     * The entries that award the job at this place of the claim.
+     * Returns the history entries that award the job at the given index of the claim.
      *
-     * @return the entries, or empty if the scheduler has to look at the job itself, as for a retry.
-     *     That job and those behind it are claimed without awards, so that they keep their order
+     * @return the entries, or an empty list if the scheduler must match the job itself, as for a
+     *     retry. That job and all later ones are then claimed without awards, which preserves their
+     *     order
      */
     public List<JobEvent> award(int place, SchedulerEvent.Recovered stored) {
       Grant grant = grants.get(place);
@@ -87,7 +89,7 @@ public sealed interface SchedulerEffect {
           : List.of(new JobEvent.Released(job.id(), at, requester, dueAt), award);
     }
 
-    /** Whether the matching would have made the same choice for this job as for the sample. */
+    /** Whether {@link Matching} would have made the same choice for this job as for the sample. */
     private boolean suits(Grant grant, JobSpec job) {
       JobOptions own = job.options();
       return job.payload().size() <= grant.maxPayloadSize()
@@ -99,8 +101,8 @@ public sealed interface SchedulerEffect {
   }
 
   /**
-   * Give up the claim on a job without a worker, which keeps its place in its lane. It is numbered
-   * and answered like a {@link Write}.
+   * Release the claim on a job without a worker. The job keeps its position in its lane. This
+   * effect is numbered and answered like a {@link Write}.
    *
    * @param backoff the time for which no requester claims the job; may be zero
    */
@@ -115,18 +117,21 @@ public sealed interface SchedulerEffect {
   /** Gossip an offer; answered by {@link SchedulerEvent.OfferPublished}. */
   record PublishOffer(Offer offer) implements ToNetwork {}
 
-  /** An effect on one attempt. If it fails because of a defect, only its job ends. */
+  /**
+   * An effect that concerns one attempt. If it fails because of a bug, only that attempt's job
+   * fails.
+   */
   sealed interface AttemptEffect extends ToNetwork {
     AttemptId attempt();
   }
 
   /**
-   * Present an award, which is durable, to its worker. The answer is {@link
+   * Send an award to its worker. The award is already durable. The answer is {@link
    * AttemptEvent.AwardConfirmed}, {@link AttemptEvent.AwardDeclined} or {@link
    * AttemptEvent.DialFailed}.
    *
    * @param reservation the reservation id of the slot
-   * @param waiting how many more jobs wait for which this worker could reserve slots
+   * @param waiting the number of other waiting jobs for which this worker could reserve slots
    * @param timeout the timeout for the dial and the worker's answer together
    * @param timeLeft the time left for the attempt
    * @param lease how long the worker may be silent
@@ -149,7 +154,7 @@ public sealed interface SchedulerEffect {
 
   /**
    * Send the payload after the award. The stream may not be open yet, and the award not confirmed.
-   * It is dropped if the attempt is over by then.
+   * The payload is discarded if the attempt has ended by then.
    */
   record SendPayload(AttemptId attempt, Content payload) implements AttemptEffect {
     /**
@@ -166,36 +171,42 @@ public sealed interface SchedulerEffect {
   /** Acknowledge the result to its worker. */
   record AcknowledgeResult(AttemptId attempt) implements AttemptEffect {}
 
-  /** Leave the attempts of a job without cancelling them, so that the workers continue. */
+  /** Detach from a job's attempts without cancelling them, so that the workers continue. */
   record Detach(JobId job) implements ToNetwork {}
 
-  /** Sign and broadcast an outcome, which is durable. This peer receives it as well. */
+  /**
+   * Sign and broadcast an outcome that is already durable. This peer receives the broadcast too.
+   */
   record Publish(Outcome outcome) implements ToNetwork {}
 
-  /** A submission is not accepted; nothing of it is written. */
+  /** A submission was rejected, and nothing was written for it. */
   record Rejected(JobId job, Rejection reason) implements SchedulerEffect {}
 
-  /** An entry was left out of a history, because too many writes wait. */
+  /** A history entry was dropped, because too many writes are pending. */
   record EntryDropped(JobEvent event) implements SchedulerEffect {}
 
   /**
-   * The scheduler continues a job of the store.
+   * The scheduler has resumed a job from the store.
    *
-   * @param isClaim whether the job comes from the queue in the store, as opposed to an interruption
+   * @param isClaim true if the job was claimed from the store's queue, false if it is recovering
+   *     from an interruption
    */
   record Resumed(List<JobEvent> history, boolean isClaim) implements SchedulerEffect {}
 
-  /** A job failed because of a defect of this software, and ends with an internal failure. */
+  /** A job hit a bug in Grapevine, and will end with an internal failure. */
   record Faulted(JobId job, String on, RuntimeException fault) implements SchedulerEffect {}
 
-  /** Read the histories of those jobs that belong to this requester or are over. */
+  /**
+   * Read the histories of the given jobs, skipping unfinished jobs that belong to another
+   * requester.
+   */
   record ReadHistories(Set<JobId> jobs) implements SchedulerEffect {}
 
   /** Why a submission is not accepted. */
   enum Rejection {
-    /** The peer is about to stop. */
+    /** The peer is shutting down. */
     STOPPING,
-    /** Too many writes wait, or the store does not accept any. */
+    /** Too many writes are pending, or the store is not accepting writes. */
     STORE_UNAVAILABLE
   }
 }

@@ -4,9 +4,10 @@ import io.grapevine.job.selection.ReservationId;
 import io.grapevine.job.selection.SlotOrigin;
 
 /**
- * A worker's place for one job at a time.
+ * A worker's capacity for running one job at a time.
  *
- * @param reservation the id that an award quotes to use the slot
- * @param origin the offer and the bid that won it, for the history of each job that it serves
+ * @param reservation the id that an award must include to use the slot
+ * @param origin the offer and the bid that obtained the slot, which are recorded in the history of
+ *     each job that uses it
  */
 record Slot(ReservationId reservation, SlotOrigin origin) {}

@@ -4,24 +4,27 @@ package io.grapevine.scheduler;
  * A worker's speed for one kind of job, relative to the other workers.
  *
  * <p>An average of run times would mislead, because a worker that happened to get the long jobs
- * would seem slow. But jobs that follow each other in a queue are mostly alike. So whenever two
- * neighbours have run on different workers, that is treated as a match between the two, and both
- * ratings move towards the ratio of the two times, as in Elo's rating of chess players (1978).
+ * would seem slow. But consecutive jobs in a queue are usually similar. So whenever two consecutive
+ * jobs have run on different workers, that is treated as a match between the two, and both ratings
+ * move towards the ratio of the two times, as in the Elo rating system (1978).
  *
  * <p>For example, two new workers both have a {@link #slowness} of 1. A job takes 2 s on the first,
- * and the next job 1 s on the second. Their slowness becomes about 1.4 and 0.7. Later comparisons
- * move the ratings less, but old evidence decays exponentially, so a rating keeps following a
- * machine whose speed changes.
+ * and the next job 1 s on the second. Their slowness values become about 1.4 and 0.7. Later
+ * comparisons move the ratings less, but old evidence decays exponentially, so a rating keeps
+ * following a machine whose speed changes.
  *
- * <p>Two things keep noise out. Runs far below 100 ms have little weight, since they measure the
- * network and the JIT compiler. And a ratio that is far from its expectation is clipped, as in
+ * <p>Two mechanisms filter out noise. Runs far below 100 ms have little weight, since they measure
+ * the network and the JIT compiler. And a ratio that is far from its expectation is clipped, as in
  * Huber's robust estimator, so one unusual job cannot ruin a rating.
  */
 final class Speed {
   /** The factor by which the weight of all earlier comparisons decays with each new one. */
   private static final double FADING = 0.9;
 
-  /** Runs well below this many seconds measure the network and the JIT, not the machine. */
+  /**
+   * The run time in seconds below which measurements mostly reflect the network and the JIT
+   * compiler, not the machine.
+   */
   private static final double NOISE_SECONDS = 0.1;
 
   /**
@@ -33,13 +36,13 @@ final class Speed {
   /** Logarithm of {@link #slowness}. */
   private double rating;
 
-  /** The usual difference between a ratio and its expectation, as a logarithm. */
+  /** The typical prediction error of a run time ratio, on a logarithmic scale. */
   private double usualSurprise = 1;
 
   private double evidence;
   private boolean isKnown;
 
-  /** The factor by which runs take longer here than at a usual worker. */
+  /** Returns the factor by which runs take longer on this worker than on a typical one. */
   double slowness() {
     return Math.exp(rating);
   }

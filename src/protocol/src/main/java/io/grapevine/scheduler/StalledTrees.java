@@ -13,29 +13,30 @@ import java.time.Instant;
 import java.util.Map;
 
 /**
- * The trees that wait for disk space at this requester. A tree may itself fill the disk that it
- * waits for, so it fails if it makes no progress for ten minutes. That time does not run while it
- * waits for an older tree or for finished jobs, since those waits end by themselves.
+ * Tracks the job trees (split jobs and their children) that are waiting for disk space at this
+ * requester. A tree may itself have filled the disk, so it fails if it makes no progress for ten
+ * minutes. Time spent waiting for an older tree, or for finished jobs to be deleted, does not
+ * count, since those waits end without intervention.
  */
 public final class StalledTrees {
   /** How long a tree waits for disk space without progress. */
-  public static final Duration PATIENCE = Duration.ofMinutes(10);
+  public static final Duration STALL_TIMEOUT = Duration.ofMinutes(10);
 
   public static final Failure NO_SPACE =
       Failure.transientFailure(
           FailureCode.DISK_FULL,
-          "The disk of the requester has too little space for the files of this split job. Free"
-              + " some space, and retry the job.");
+          "The requester's disk has too little space for the files of this split job. Free some"
+              + " space, and retry the job.");
 
   private static final Failure YIELDED =
-      handedBack("disk space is short, so an older split job goes first", 5);
+      handedBack("disk space is low, so an older split job takes precedence", 5);
 
   private static final Failure DROPPED =
-      handedBack("the disk of this peer had no space for the files of this attempt", 30);
+      handedBack("this peer had no disk space for the attempt's files", 30);
 
   private static final int MAX_TREES = 10_000;
 
-  /** When each began to wait, by the parent of the waiting jobs. */
+  /** The time at which each tree started waiting, keyed by the parent of the waiting jobs. */
   private final Map<JobId, Instant> since = new BoundedMap<>(MAX_TREES);
 
   private static Failure handedBack(String detail, int backoffSeconds) {
@@ -44,23 +45,23 @@ public final class StalledTrees {
   }
 
   /**
-   * The failure that ends an attempt on the requester's own worker. Its files are dropped, because
-   * they are on the full disk.
+   * Returns the failure that ends an attempt on the requester's local worker. The attempt's files
+   * are deleted, because they are on the full disk.
    */
   static Failure handedBack(Cause cause) {
     return cause == Cause.OLDER_SPLIT_JOB ? YIELDED : DROPPED;
   }
 
-  /** Notes that a job has found no space, and returns whether it has to fail. */
+  /** Records that a job ran out of disk space, and returns whether it must fail. */
   boolean stalled(JobSpec job, Cause cause, Instant now) {
     if (cause != Cause.DISK_FULL) {
       since.remove(treeOf(job));
       return false;
     }
-    return !now.isBefore(since.computeIfAbsent(treeOf(job), _ -> now).plus(PATIENCE));
+    return !now.isBefore(since.computeIfAbsent(treeOf(job), _ -> now).plus(STALL_TIMEOUT));
   }
 
-  /** Notes that a job has delivered its result. */
+  /** Records that a job has delivered its result, which resets its tree's timeout. */
   void progressed(JobSpec job) {
     since.remove(treeOf(job));
   }

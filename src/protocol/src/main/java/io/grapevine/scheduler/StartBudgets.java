@@ -10,16 +10,17 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * This requester's copy of the pauses and rate limits in the store.
+ * This requester's cached copy of the queue pauses and rate limits in the store.
  *
  * <p>The store enforces them, so this is optimistic concurrency control: the copy only avoids
  * awards that would be refused. For example, two requesters both see that one more job may start in
- * this minute, and each awards one. The store takes the first award and refuses the second. No
- * award leaves before it is durable, so the second job has not begun, and simply waits again.
+ * this minute, and each awards one. The store accepts the first award and rejects the second. No
+ * award is sent before it is durable, so the second job has not started, and simply waits again.
  */
 final class StartBudgets {
   /**
-   * During a pause, timeouts begin this far ahead, so that a very short one causes no busy loop.
+   * While a queue is paused, job timeouts start this far in the future, so that a very short
+   * timeout does not cause a busy loop.
    */
   private static final Duration PAUSE_LEAD = Duration.ofSeconds(1);
 
@@ -39,7 +40,7 @@ final class StartBudgets {
     return byType.getOrDefault(type, StartBudget.ALL).hasRateLimit();
   }
 
-  /** Counts starts. A negative number takes back some that have not happened. */
+  /** Deducts starts from the budget. A negative count refunds starts that did not happen. */
   void started(JobSpec job, int count) {
     if (of(job).hasRateLimit()) {
       byType.put(job.type(), of(job).minus(count));
@@ -47,7 +48,8 @@ final class StartBudgets {
   }
 
   /**
-   * The copy was out of date, so nothing more of this type starts until the next look at the store.
+   * Empties the type's budget after the store rejected an award. The cached copy was stale, so no
+   * job of this type starts until it is refreshed.
    */
   void refused(JobSpec job) {
     StartBudget old = of(job);
@@ -56,7 +58,10 @@ final class StartBudgets {
         new StartBudget(old.isPaused(), old.resumedAgo(), 0, old.maxStarts(), old.reward()));
   }
 
-  /** When the timeout of a waiting job begins anew; empty if its queue has never been paused. */
+  /**
+   * Returns when a waiting job's timeout restarts after a pause; empty if its queue has never been
+   * paused.
+   */
   Optional<Instant> timeoutStart(JobSpec job, Instant now) {
     StartBudget startBudget = of(job);
     return startBudget.isPaused()

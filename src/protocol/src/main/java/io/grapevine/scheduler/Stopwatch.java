@@ -5,14 +5,17 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Times one attempt from its award to its result. It also knows the attempts that were awarded just
- * before and after it to other workers, and compares its time with theirs to rate the workers'
+ * Times one attempt from its award to its result. It also links to the attempts awarded immediately
+ * before and after it, if they ran on other workers, and compares the times to rate the workers'
  * {@link Speed}.
  */
 final class Stopwatch {
   private final Speed speed;
 
-  /** In epoch seconds, as a double: each decision reads all stopwatches, so this must be cheap. */
+  /**
+   * The start time in epoch seconds. It is a double for speed, because every matching decision
+   * reads all stopwatches.
+   */
   private double startedAt;
 
   /** Whether the worker had no slot for the attempt when it was awarded. */
@@ -20,7 +23,9 @@ final class Stopwatch {
 
   private double succeededAt = Double.POSITIVE_INFINITY;
 
-  /** The attempts that were awarded just before and after this one, if other workers have them. */
+  /**
+   * The attempts that were awarded just before and after this one, if they went to other workers.
+   */
   private final List<Stopwatch> neighbours = new ArrayList<>();
 
   private boolean isOver;
@@ -31,7 +36,7 @@ final class Stopwatch {
     this.startedAt = epochSeconds(startedAt);
   }
 
-  /** Notes that this attempt was awarded next after the other one. */
+  /** Records that this attempt was awarded immediately after the other one. */
   void follows(Stopwatch other) {
     if (other.speed != speed) {
       neighbours.add(other);
@@ -41,12 +46,15 @@ final class Stopwatch {
     }
   }
 
-  /** Leaves out a wait at the worker, so that only these seconds count. */
+  /** Sets the elapsed time to {@code seconds}, to exclude time spent waiting at the worker. */
   void shortenTo(double seconds, Instant now) {
     startedAt = epochSeconds(now) - seconds;
   }
 
-  /** Stops at the result, and compares the time with those of the neighbours that have finished. */
+  /**
+   * Stops the stopwatch, and compares its time with those of the neighbouring attempts that have
+   * succeeded.
+   */
   void succeeded(Instant now) {
     succeededAt = epochSeconds(now);
     for (Stopwatch other : neighbours) {
@@ -62,13 +70,17 @@ final class Stopwatch {
     neighbours.clear();
   }
 
-  /** Seconds up to the result or until now; above 0. */
+  /**
+   * Returns the elapsed seconds until the result, or until now if there is none yet. Always
+   * positive.
+   */
   double seconds(Instant now) {
     return Math.max(Math.min(epochSeconds(now), succeededAt) - startedAt, 1e-6);
   }
 
   /**
-   * Whether the time is recent enough to describe the worker: a result of 5 s counts for 5 s more.
+   * Whether the measurement is recent enough to describe the worker. For example, a run that took 5
+   * s stays current for 5 s after it ends.
    */
   boolean isCurrent(Instant now) {
     return epochSeconds(now) < succeededAt + (succeededAt - startedAt);

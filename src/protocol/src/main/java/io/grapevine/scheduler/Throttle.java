@@ -20,21 +20,21 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Holds back the awards of one kind of job while workers report a rate limit. Workers may share an
- * API key or IP address, so those that recently reported a limit share one {@link
- * AdaptiveRateLimit} and take turns. Other workers are not throttled: they may have no such limit,
- * and a worker that lies cannot stop them.
+ * Delays the awards of one kind of job while workers report a rate limit. Workers may share an API
+ * key or IP address, so those that recently reported a limit share one {@link AdaptiveRateLimit}
+ * and take turns. Other workers are not throttled: they may have no such limit, and a worker that
+ * falsely reports one must not be able to block them.
  *
- * <p>A backoff lasts only as long as a job that was refused still waits. So cancelling the job that
- * got {@code Retry-After: 7200} lets the others of its kind try again.
+ * <p>A backoff lasts only while one of the rate-limited jobs is still waiting. For example,
+ * cancelling the job that got {@code Retry-After: 7200} lets the other jobs of its kind try again.
  */
 final class Throttle {
-  /** How long a worker stays throttled after the end of the backoff that it asked for. */
+  /** How long a worker stays throttled after its requested backoff has ended. */
   private static final Duration LIMITED = Duration.ofMinutes(1);
 
   private final Map<PeerId, Report> reports = new BoundedMap<>(WorkerRegistry.MAX_WORKERS);
 
-  /** The unfinished jobs that a limit has refused. */
+  /** The unfinished jobs that were refused because of a rate limit. */
   private final Set<JobId> refused = new LinkedHashSet<>();
 
   private AdaptiveRateLimit<Attempt> pace = new AdaptiveRateLimit<>(Duration.ZERO);
@@ -42,7 +42,7 @@ final class Throttle {
   /**
    * A worker's latest report of a rate limit.
    *
-   * @param turnAt until when the worker leaves the awards to the others
+   * @param turnAt the time until which this worker yields awards to the other throttled workers
    */
   private record Report(Instant until, String detail, Instant turnAt) {}
 
@@ -58,7 +58,8 @@ final class Throttle {
     Report report = reports.get(attempt.worker);
     if (report != null) {
       pace.advance(now);
-      // Each worker may have a limit of its own, so the quickest one must not get all awards.
+      // Rotate among the throttled workers, because each may have a separate limit and the fastest
+      // must not get all awards.
       Duration round = pace.interval().multipliedBy(2L * reports.size() - 1).dividedBy(2);
       reports.put(attempt.worker, new Report(report.until(), report.detail(), now.plus(round)));
     }
@@ -70,14 +71,14 @@ final class Throttle {
     Duration asked = failure.retryAfter();
     Instant until = now.plus(LIMITED).plus(Objects.requireNonNullElse(asked, Duration.ZERO));
     reports.put(attempt.worker, new Report(until, failure.detail(), now));
-    // The backoff is shared, but it holds back each other worker only until that worker's own
-    // report
+    // The backoff is shared, but it applies to another worker only until that worker's own report
     // expires.
     pace.refused(attempt, asked, other -> isLimited(other.worker, now), now);
   }
 
   /**
-   * Notes that a job has left the scheduler, and lifts the backoff if it was the last refused one.
+   * Records that a job has left the scheduler, and lifts the backoff if no rate-limited job
+   * remains.
    */
   void left(JobId job, Instant now) {
     if (refused.remove(job) && refused.isEmpty() && now.isBefore(blockedUntil())) {
@@ -91,13 +92,13 @@ final class Throttle {
     return pace.blockedUntil();
   }
 
-  /** Whether this worker has reported a rate limit lately. */
+  /** Whether the worker has reported a rate limit recently. */
   boolean isLimited(PeerId worker, Instant now) {
     Report report = reports.get(worker);
     return report != null && now.isBefore(report.until());
   }
 
-  /** When this worker may get its next award; the far past if it has no limit. */
+  /** Returns when the worker may get its next award; {@code Instant.MIN} if it is not throttled. */
   Instant nextAt(PeerId worker) {
     Report report = reports.get(worker);
     return report == null ? Instant.MIN : min(max(pace.nextAt(), report.turnAt()), report.until());

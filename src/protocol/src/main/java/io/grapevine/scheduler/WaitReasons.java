@@ -23,13 +23,14 @@ import java.util.stream.Stream;
  * Dispatcher}, and no award depends on it.
  */
 record WaitReasons(Dispatcher dispatcher, JobQueue queue) {
-  /** A worker is called busy for this long after its last sign of work. */
+  /** How long a worker counts as working after its last observed activity. */
   private static final Duration AT_WORK = Duration.ofMinutes(1);
 
-  /** What a job waits for that is in memory and has no worker. */
+  /** Returns why an in-memory job without a worker is waiting. */
   WaitReason of(JobAttempts job, Instant now) {
     JobId id = job.spec.id();
-    // A rate limit that this job has met itself comes before those that hold back its whole kind.
+    // A rate limit that this job hit itself takes precedence over limits that block all jobs of its
+    // kind.
     List<Refusal> limits =
         job.limit(now)
             .map(List::of)
@@ -53,7 +54,7 @@ record WaitReasons(Dispatcher dispatcher, JobQueue queue) {
         : new WaitReason(Cause.RETRY, List.of(), reason.refusals(), 1, job.backoffLeft(now));
   }
 
-  /** What the stored jobs of a lane wait for. */
+  /** Returns why a lane's stored jobs are waiting. */
   WaitReason of(Lane lane, Instant now) {
     List<Refusal> limits = limits(lane.spec(), now);
     return limits.isEmpty() ? inQueue(lane.id, lane, now) : throttled(lane.spec(), limits, now);
@@ -66,8 +67,8 @@ record WaitReasons(Dispatcher dispatcher, JobQueue queue) {
   }
 
   /**
-   * Why workers cannot do a job. A bidder that does not accept its payload size or its client
-   * counts as refusing, too.
+   * Returns the reasons why workers cannot run a job. A worker that has bid also counts as refusing
+   * if it does not accept the job's payload size or client.
    */
   List<Refusal> refusals(JobSpec job, Instant now) {
     return Stream.concat(
@@ -90,12 +91,15 @@ record WaitReasons(Dispatcher dispatcher, JobQueue queue) {
           "this client is not allowed to send work here");
     }
     String detail =
-        "the payload has %s bytes, and its free disk space or grapevine.worker.max-payload-size allows %s"
+        "the payload has %s bytes, but the worker's free disk space or grapevine.worker.max-payload-size allows %s"
             .formatted(job.payload().size(), worker.maxPayloadSize());
     return new Refusal(0, worker.id(), RefusalReason.UNSUITABLE, detail);
   }
 
-  /** The rate limits of the workers for a job; empty unless every one of them is at a limit. */
+  /**
+   * Returns the rate limits reported by the job's workers; empty unless all of them are rate
+   * limited.
+   */
   List<Refusal> limits(JobSpec job, Instant now) {
     Throttle throttle = registry(job).throttle();
     List<KnownWorker> able =
@@ -158,10 +162,13 @@ record WaitReasons(Dispatcher dispatcher, JobQueue queue) {
   }
 
   private static boolean isBusy(KnownWorker worker, Instant now) {
-    return worker.free(now) == 0 && !worker.hasRoom();
+    return worker.free(now) == 0 && !worker.hasSpareCapacity();
   }
 
-  /** A worker that only declines or defers jobs has no free slot either. */
+  /**
+   * Whether the worker has done real work recently. Lacking a free slot does not prove that,
+   * because the worker may only be declining or deferring jobs.
+   */
   private static boolean isAtWork(KnownWorker worker, Instant now) {
     return now.isBefore(worker.productiveAt().plus(AT_WORK));
   }

@@ -5,8 +5,8 @@ import io.grapevine.libp2p.peer.PeerId;
 import java.time.Instant;
 
 /**
- * A job or a lane that waits for a slot, as {@link Matching} sees it. The defaults describe a job
- * without attempts.
+ * A job or a lane that is waiting for a slot, as {@link Matching} sees it. The defaults describe a
+ * job without attempts.
  */
 interface WaitingJob {
   JobSpec spec();
@@ -16,24 +16,27 @@ interface WaitingJob {
     return worker.accepts(spec());
   }
 
-  /** Whether this worker may have the job now. */
+  /** Whether the job may start on this worker at the given time. */
   default boolean mayStartAt(KnownWorker worker, Instant now) {
     return suits(worker);
   }
 
-  /** Whether the job has failed and has one attempt left, which a trial must not use up. */
+  /**
+   * Whether the job has failed and has one attempt left. That attempt must not be spent on a trial
+   * of a quarantined worker.
+   */
   default boolean isLastRetry() {
     return false;
   }
 
-  /** Whether this worker had the job before. */
+  /** Whether the job was previously awarded to this worker. */
   default boolean hasTried(PeerId worker) {
     return false;
   }
 
   /**
-   * Whether the job may wait at a busy worker; see {@link Credit}. A job that is lost there may
-   * have begun without that being counted, so this needs a job that may run twice.
+   * Whether the job may wait at a busy worker; see {@link Credit}. If that worker is lost, the job
+   * may have started without counting as an attempt, so only jobs that may run twice can be held.
    */
   default boolean mayBeHeld() {
     return JobAttempts.mayBeHeld(spec());

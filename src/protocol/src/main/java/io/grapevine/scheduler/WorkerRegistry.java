@@ -25,7 +25,7 @@ final class WorkerRegistry {
   private final StalledTrees stalledTrees = new StalledTrees();
   private final Map<PeerId, KnownWorker> workers = new BoundedMap<>(MAX_WORKERS);
 
-  /** The run times as they would have been at a worker of usual speed. */
+  /** Recent run times, normalized to a worker of typical speed. */
   private final RunTimes runTimes = new RunTimes();
 
   private final QuarantinePolicy quarantine = new QuarantinePolicy(this);
@@ -35,7 +35,10 @@ final class WorkerRegistry {
   private @Nullable Stopwatch latest;
   private Instant deliveredAt = Instant.EPOCH;
 
-  /** Since when a job has waited for the bid of a better worker than those with a slot. */
+  /**
+   * When a job started waiting for a bid from a better worker than those with a free slot; null if
+   * no job is waiting for one.
+   */
   private @Nullable Instant bidAwaitedSince;
 
   /** The number of jobs in memory that refer to this registry. */
@@ -59,7 +62,7 @@ final class WorkerRegistry {
     return workers.values();
   }
 
-  /** The workers that have been heard lately, and that the job's options allow. */
+  /** Returns the workers that have been active recently and that the job's options allow. */
   Stream<KnownWorker> present(JobSpec job, Instant now) {
     return workers().stream().filter(it -> it.isPresent(now) && job.options().accepts(it.id()));
   }
@@ -99,15 +102,15 @@ final class WorkerRegistry {
   }
 
   /**
-   * An offer asks only this sample, so no job must wait for the bid of another worker. The others
-   * are removed once they have no job or slot, which keeps the registry and the time of a decision
-   * independent of the size of the network.
+   * Stops waiting for bids from workers outside the sample, since they will not respond to the
+   * offer. Such workers are removed once they have no job or slot, which keeps the registry size
+   * and the matching time independent of the network size.
    */
   void forgetOutside(Sample sample, Instant now) {
     for (Iterator<KnownWorker> all = workers.values().iterator(); all.hasNext(); ) {
       KnownWorker worker = all.next();
       if (!sample.includes(worker.id())) {
-        worker.forgetRoom();
+        worker.forgetSpareCapacity();
         if (!worker.isPresent(now)) {
           all.remove();
         }
@@ -115,23 +118,27 @@ final class WorkerRegistry {
     }
   }
 
-  /** The number of slots that workers hold for this requester or that run its jobs. */
+  /** Returns the number of slots that are reserved for this requester or are running its jobs. */
   int slots(Instant now) {
     return workers.values().stream().mapToInt(one -> one.free(now) + one.running()).sum();
   }
 
-  /** Expected seconds of such a job at a usual worker; 0 if nothing is known. */
+  /** Returns the expected run time in seconds on a typical worker; 0 if unknown. */
   double usualSeconds() {
     return runTimes.expected() > 0
         ? runTimes.expected()
         : workers.values().stream()
-            .mapToDouble(KnownWorker::saidSeconds)
+            .mapToDouble(KnownWorker::reportedSeconds)
             .filter(seconds -> seconds > 0)
             .min()
             .orElse(0);
   }
 
-  /** The largest overrun among the runs that have begun since the latest success of this kind. */
+  /**
+   * Returns how many seconds the most overdue worker is behind, by comparing its current runs with
+   * its usual run time. Runs that started before the latest successful job of this kind are
+   * ignored.
+   */
   double overrun(double usual, Instant now) {
     return workers().stream()
         .mapToDouble(it -> it.overrunSince(deliveredAt, usual, now))
@@ -140,8 +147,8 @@ final class WorkerRegistry {
   }
 
   /**
-   * Notes that a job waits for a bid, and returns when the first such wait since the last award
-   * began.
+   * Records that a job is waiting for a bid, and returns when the first such wait since the last
+   * award started.
    */
   Instant awaitBid(Instant now) {
     if (bidAwaitedSince == null) {
@@ -162,30 +169,31 @@ final class WorkerRegistry {
     worker.started(award, stopwatch);
   }
 
-  /** Takes back credit that no job has used. */
+  /** Releases a grant that no job has used. */
   void release(Grant grant, Instant now) {
-    Slot slot = new Slot(grant.reservation(), grant.slot());
-    Optional.ofNullable(worker(grant.worker()).ended(grant.token(), slot, Duration.ZERO, now))
-        .ifPresent(Stopwatch::close);
+    free(grant.worker(), grant.token(), new Slot(grant.reservation(), grant.slot()), now);
     worker(grant.worker()).reliability().allowTrial();
   }
 
   /**
-   * Frees the slot of an attempt whose result waits at its worker. Usually such an attempt keeps
-   * its slot, so that no more results pile up. But if it waits for an older tree, that tree may
-   * need the slot, and the two would deadlock.
+   * Frees the slot of an attempt whose result is waiting at its worker. Usually such an attempt
+   * keeps its slot, so that no more results pile up. But if the result is waiting for an older
+   * split job, that job's children may need the slot, and keeping it would cause a deadlock.
    */
   void releaseSlot(Attempt attempt, Instant now) {
-    Optional.ofNullable(
-            worker(attempt.worker).ended(attempt.token, attempt.slot, Duration.ZERO, now))
+    free(attempt.worker, attempt.token, attempt.slot, now);
+  }
+
+  private void free(PeerId worker, AwardToken award, Slot slot, Instant now) {
+    Optional.ofNullable(worker(worker).ended(award, slot, Duration.ZERO, now))
         .ifPresent(Stopwatch::close);
   }
 
-  /** An attempt is over, or has left this scheduler. */
+  /** Records that an attempt has ended, or has been detached from this scheduler. */
   void ended(Attempt attempt, Instant now) {
     KnownWorker worker = worker(attempt.worker);
     Stopwatch stopwatch = worker.ended(attempt.token, attempt.slot, attempt.slotFor, now);
-    // Work that fails often ends early, so its time says nothing of the worker.
+    // Only successes update the speed estimate, because failed work often ends early.
     if (attempt.end == AttemptEnd.SUCCEEDED) {
       worker.succeeded(stopwatch, now);
       if (stopwatch != null) {

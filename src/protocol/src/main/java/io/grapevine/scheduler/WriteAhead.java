@@ -17,22 +17,26 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entries and messages of one job. Entries are written at once. Messages leave in order, each
- * when the store has the entries that it depends on:
+ * Orders one job's history writes and outgoing messages. Entries are written immediately. Messages
+ * are sent in order, each as soon as the entries that it depends on are durable:
  *
  * <ul>
  *   <li>An award is sent only when it is durable. So a worker never sees an attempt that the store
- *       may forget, and no attempt's number is used twice.
+ *       could lose, and no attempt number is used twice.
  *   <li>With at-most-once delivery, the start has to be durable before the payload is sent.
  *       Otherwise a restarted requester could start the job again.
  *   <li>No deadline applies while an award or such a start is being written.
- *   <li>An attempt is cancelled at its worker only when its end is durable. A requester whose job
- *       was taken over cannot write, so it never cancels what now belongs to another.
+ *   <li>An attempt is cancelled at its worker only once the attempt's end is durable. A requester
+ *       whose job was taken over can no longer write, so it never cancels an attempt that now
+ *       belongs to another requester.
  *   <li>The result is acknowledged and the outcome published only when the outcome is durable.
  * </ul>
  */
 final class WriteAhead {
-  /** The start of a short attempt is written by itself if its end has not come after this time. */
+  /**
+   * The maximum time for which the start entry of a short attempt is buffered, in order to write it
+   * together with the end entry.
+   */
   private static final Duration MAX_SHORT = Duration.ofMillis(250);
 
   private final JobSpec spec;
@@ -49,13 +53,16 @@ final class WriteAhead {
    */
   private long barrier;
 
-  /** The write that dials, payloads and deadlines wait for. */
+  /**
+   * The sequence number of the write that must be durable before dials, payloads and deadlines are
+   * processed.
+   */
   private long latestAward;
 
-  /** The outcome, from its write until its publication. */
+  /** The outcome, retained from its write until its publication. */
   private @Nullable Outcome unpublished;
 
-  /** The start of a short attempt, which is written together with the next entry. */
+  /** The buffered start entry of a short attempt, which is written together with the next entry. */
   private @Nullable JobEvent shortStart;
 
   private record Entry(long write, JobEvent event) {}
@@ -77,7 +84,7 @@ final class WriteAhead {
     return write;
   }
 
-  /** Runs an action after all queued ones, or at once if it has nothing to wait for. */
+  /** Runs an action after all queued actions, or immediately if it has nothing to wait for. */
   void inOrder(Runnable action) {
     afterCommit(0, action);
   }
@@ -92,7 +99,10 @@ final class WriteAhead {
     }
   }
 
-  /** The store has committed this write and all before it. */
+  /**
+   * Records that the store has committed this write and all earlier ones, and runs the actions that
+   * were waiting for them.
+   */
   void stored(long write) {
     while (!unwritten.isEmpty() && unwritten.element().write() <= write) {
       effects.add(new SchedulerEffect.Notify(unwritten.remove().event()));
@@ -121,17 +131,23 @@ final class WriteAhead {
     }
   }
 
-  /** Writes a change of contact even if the store is behind, since nothing would repeat it. */
+  /**
+   * Records a change in contact with the worker, such as the worker going silent. The entry is
+   * written even if the store is lagging, because each change is reported only once.
+   */
   void recordContact(JobEvent.ContactChanged change) {
     write(change, null);
   }
 
-  /** Keeps the start of an attempt back, because its end is expected in a moment. */
+  /** Buffers the start entry of an attempt that is expected to end shortly. */
   void keepShortStart(JobEvent.AttemptStarted start) {
     shortStart = start;
   }
 
-  /** When to call {@link #recordShortStart}; the far future if no start is kept back. */
+  /**
+   * Returns when {@link #recordShortStart} must be called; {@code Instant.MAX} if no start entry is
+   * buffered.
+   */
   Instant shortStartDue() {
     return shortStart == null ? Instant.MAX : shortStart.at().plus(MAX_SHORT);
   }
@@ -186,8 +202,8 @@ final class WriteAhead {
   }
 
   /**
-   * Stores a list of children, and leaves the job to the store, which ends it. Called instead of
-   * {@link #conclude}.
+   * Stores a list of children, and hands the job over to the store, which completes it later.
+   * Called instead of {@link #conclude}.
    */
   void fanOut(Outcome delivery, Content list) {
     Bytes signature = Objects.requireNonNull(delivery.receipt()).envelope();
@@ -213,14 +229,14 @@ final class WriteAhead {
   }
 
   /**
-   * Whether the job has an outcome or returns to the store, so that nothing more happens to it
-   * here.
+   * Whether the job has an outcome or is being returned to the store, so that this scheduler does
+   * no further work on it.
    */
   boolean isConcluded() {
     return barrier > 0;
   }
 
-  /** The outcome that is published when it is durable; empty if there is none. */
+  /** The outcome that will be published once it is durable; empty if there is none. */
   Optional<Outcome> outcome() {
     return Optional.ofNullable(unpublished);
   }

@@ -2,12 +2,12 @@
  * The requester as a pure state machine. {@link io.grapevine.scheduler.Scheduler} takes {@link
  * io.grapevine.scheduler.SchedulerEvent}s with the time and returns {@link
  * io.grapevine.scheduler.SchedulerEffect}s. {@link io.grapevine.scheduler.queue.JobQueue} decides
- * whose turn it is, {@link io.grapevine.scheduler.Matching} chooses the worker, and {@link
+ * which job is next, {@link io.grapevine.scheduler.Matching} chooses the worker, and {@link
  * io.grapevine.scheduler.Offers} asks for slots. {@link io.grapevine.scheduler.JobAttempts} runs
  * the attempts of one job, {@link io.grapevine.scheduler.FailureDetector} decides when a worker is
- * lost, {@link io.grapevine.scheduler.WriteAhead} delays its messages until the store has what they
- * depend on, and {@link io.grapevine.scheduler.JobRecovery} has the jobs that wait for a store that
- * failed.
+ * lost, {@link io.grapevine.scheduler.WriteAhead} delays its messages until the entries that they
+ * depend on are durable, and {@link io.grapevine.scheduler.JobRecovery} reloads jobs after a store
+ * failure.
  */
 @NullMarked
 package io.grapevine.scheduler;

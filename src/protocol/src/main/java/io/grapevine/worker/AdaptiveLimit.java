@@ -7,9 +7,9 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the concurrency at which a machine does the most jobs of one work type. No fixed number
- * fits: work that computes wants one slot for each processor, and work that waits for a network
- * wants many more.
+ * Finds the concurrency that maximizes a machine's throughput for one work type. No fixed number is
+ * right for all work: CPU-bound work needs one slot per processor, whereas I/O-bound work needs
+ * many more.
  *
  * <p>The limit starts at the number of processors. From time to time it probes with twice or half
  * as many slots, as BBR probes for bandwidth (Cardwell and others, 2016), and compares the mean run
@@ -18,33 +18,36 @@ import org.jspecify.annotations.Nullable;
  * queue for the processor, and the lower one stays.
  *
  * <p>For example, a machine with four processors runs four scrapes at once in 1 s each. With eight
- * slots they take 1.1 s. That is 82 % more throughput, where doubling has to bring 60 %, so the
- * limit stays at eight and the next probe tries sixteen. Had the jobs encoded video, they would
- * have taken 2 s. The limit would have returned to four, and the next probe would have come only
- * after an interval that doubles with each failure.
+ * slots they take 1.1 s. That is 82 % more throughput, above the 60 % that a doubling must achieve,
+ * so the limit stays at eight and the next probe tries sixteen. Had the jobs encoded video, they
+ * would have taken 2 s. The limit would have returned to four, and the next probe would have come
+ * only after an interval that doubles with each failure.
  *
- * <p>A probe in the wrong direction costs time, most of all at the end of a burst. So probes are
- * made only while all slots are in use and enough jobs wait for several more <em>rounds</em>. A
- * round is one run in each slot.
+ * <p>A probe in the wrong direction wastes time, most of all at the end of a burst. So probes are
+ * made only while all slots are in use and enough jobs are waiting to fill several more
+ * <em>rounds</em>. A round is one run in each slot.
  */
 final class AdaptiveLimit {
   static final int MAX_LIMIT = 64;
 
-  /** Above the number of processors, twice the slots must raise the throughput by this fraction. */
+  /**
+   * The fraction by which doubling the slots must raise the throughput, once the limit exceeds the
+   * number of processors.
+   */
   private static final double MIN_GAIN = 0.6;
 
   /**
-   * The gain that is required up to the number of processors. It is lower, because too few slots
-   * leave processors idle.
+   * The throughput gain required while the limit does not exceed the number of processors. It is
+   * lower than {@link #MIN_GAIN}, because too few slots leave processors idle.
    */
   private static final double MIN_GAIN_BELOW = 0.15;
 
-  /** Run times with at most this coefficient of variation are even enough for a short probe. */
+  /**
+   * The maximum coefficient of variation at which run times are uniform enough for a short probe.
+   */
   private static final double EVEN = 0.15;
 
-  /**
-   * If the actual concurrency grew by less than this factor, too few jobs came to judge a probe.
-   */
+  /** The minimum factor by which the actual concurrency must grow for a probe to be conclusive. */
   private static final double MIN_GROWTH = 1.2;
 
   /**
@@ -54,10 +57,13 @@ final class AdaptiveLimit {
 
   private static final int ROUNDS_LEFT_FEWER = 16;
 
-  /** A queue that ends within this many seconds is not worth a first probe. */
+  /** The minimum expected time until the queue drains, in seconds, that justifies a first probe. */
   private static final double MIN_SECONDS_LEFT = 3;
 
-  /** Runs that end this soon after a queue began are ignored: the burst of arrivals slows them. */
+  /**
+   * The warm-up period after jobs start queuing. Runs that end within it are ignored, because the
+   * burst of arrivals slows them down.
+   */
   private static final Duration SETTLING = Duration.ofMillis(2_500);
 
   /** The number of rounds to wait after a failed probe. It doubles with each further failure. */
@@ -72,7 +78,7 @@ final class AdaptiveLimit {
   private int limit;
   private Sample sample;
 
-  /** The baseline that the current probe is compared with; absent while no probe runs. */
+  /** The baseline that the current probe is compared with; null while no probe is running. */
   private @Nullable Sample before;
 
   /** The mean run time in seconds when a probe last confirmed the limit. */
@@ -99,7 +105,10 @@ final class AdaptiveLimit {
     /** The sample size for a standard error of 1/8 at a coefficient of variation of 1. */
     private static final int RUNS_OF_VARIED = 64;
 
-    /** A shorter sample would mostly measure what else the machine did at that moment. */
+    /**
+     * The minimum duration of a sample in seconds. A shorter sample would mostly measure the
+     * machine's background load.
+     */
     private static final double MIN_SECONDS = 0.9;
 
     private final int limit;
@@ -147,7 +156,7 @@ final class AdaptiveLimit {
   }
 
   /**
-   * Begins with one run for each processor.
+   * Creates a limit that starts at one slot per processor.
    *
    * @param processors the number of processors, at least 1
    */
@@ -161,7 +170,7 @@ final class AdaptiveLimit {
     return limit;
   }
 
-  /** Notes how many jobs of this type wait at all requesters together. */
+  /** Records the total number of jobs of this type that are waiting across all requesters. */
   void waiting(int jobs, Instant now) {
     boolean isNewQueue = now.isAfter(heardAt.plus(SILENCE));
     if (isNewQueue) {
@@ -181,13 +190,14 @@ final class AdaptiveLimit {
   }
 
   /**
-   * Discards the sample, because runs from an earlier, higher limit still exceed the current one.
+   * Discards the sample, because more jobs are running than the current limit allows. They started
+   * under an earlier, higher limit.
    */
   void exceeded(Instant now) {
     sample = new Sample(limit, now);
   }
 
-  /** A run has failed. That ends a probe with more slots, since overload may be the cause. */
+  /** Records a failed run. This aborts a probe with more slots, since overload may be the cause. */
   void failed(Instant now) {
     if (before != null && limit > before.limit) {
       conclude(before, false, now);
@@ -195,9 +205,9 @@ final class AdaptiveLimit {
   }
 
   /**
-   * A run has succeeded.
+   * Records a successful run.
    *
-   * @param busy the number of slots of the machine in use, this one included
+   * @param busy the number of the machine's slots in use, including this run's
    * @param isFull whether no slot is free
    */
   void succeeded(Instant startedAt, double seconds, int busy, boolean isFull, Instant now) {
@@ -221,10 +231,10 @@ final class AdaptiveLimit {
     }
   }
 
-  /** The limit of the next probe; the present one if none is due. */
+  /** Returns the limit for the next probe, or the current limit if no probe is due. */
   private int nextLimit(Instant now) {
     if (limit > processors && sample.seconds() > 2 * provenSeconds) {
-      return Math.max(processors, limit / 2); // The work has changed.
+      return Math.max(processors, limit / 2); // The workload has changed.
     }
     if (runsUntilProbe > 0 || (!hasGrown && secondsLeft(now) < MIN_SECONDS_LEFT)) {
       return limit;
@@ -234,7 +244,8 @@ final class AdaptiveLimit {
         limit < Math.max(MAX_LIMIT, processors)
             && waiting >= limit * (MIN_GROWTH - 1)
             && rounds >= (hasGrown || limit < processors ? 1 : ROUNDS_LEFT_MORE);
-    // With runs of different lengths, a probe would leave processors idle for many rounds.
+    // If run times vary, a probe below the processor count would leave processors idle for many
+    // rounds.
     int least = sample.variation() <= EVEN ? 1 : processors;
     boolean mayFall = limit > least && rounds >= ROUNDS_LEFT_FEWER;
     if (mayGrow && (isMoreNext || !mayFall)) {
@@ -243,7 +254,10 @@ final class AdaptiveLimit {
     return mayFall ? Math.max(limit > processors ? processors : 1, limit / 2) : limit;
   }
 
-  /** Time until no job waits, at the rate at which all workers have shortened the queue. */
+  /**
+   * Estimates the seconds until the queue is empty, from the rate at which all workers have been
+   * draining it.
+   */
   private double secondsLeft(Instant now) {
     return waiting == peak
         ? Double.POSITIVE_INFINITY
@@ -267,14 +281,17 @@ final class AdaptiveLimit {
       // seems to, the workload has changed, and the probe counts only if it moves the limit towards
       // the number of processors.
       boolean isComparable = growth >= MIN_GROWTH && slowdown > 0.6 && slowdown < 1.6 * growth;
-      boolean isHomeward = isMore == (former.limit < processors) && former.limit != processors;
-      conclude(former, isMore == isGain && (isComparable || isHomeward), now);
+      boolean isTowardsProcessorCount =
+          isMore == (former.limit < processors) && former.limit != processors;
+      conclude(former, isMore == isGain && (isComparable || isTowardsProcessorCount), now);
     } else if (isMore && !isGain && sample.runs > 1 && slowdown > 1.5 + 2 * former.variation()) {
       conclude(former, false, now);
     }
   }
 
-  /** Ends a probe. After a success the next one follows at once, in the same direction. */
+  /**
+   * Ends a probe. After a successful probe, the next one follows immediately in the same direction.
+   */
   private void conclude(Sample former, boolean isBetter, Instant now) {
     boolean isMore = limit > former.limit;
     isMoreNext = isMore == isBetter;

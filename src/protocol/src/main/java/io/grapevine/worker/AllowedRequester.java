@@ -12,16 +12,16 @@ import org.jspecify.annotations.Nullable;
  */
 public record AllowedRequester(PeerId peer, @Nullable String client) {
   /**
-   * Reads {@code PEER-ID} or {@code client@PEER-ID}. Machine names are not accepted, since they are
-   * not authenticated.
+   * Parses {@code PEER-ID} or {@code client@PEER-ID}. Machine names are not accepted, since they
+   * are not authenticated.
    *
-   * @throws IOException if the text is neither
+   * @throws IOException if the string is in neither form
    */
   public static AllowedRequester parse(String text) throws IOException {
     int at = text.lastIndexOf('@');
     String client = at < 0 ? null : text.substring(0, at);
     if (client != null && !Client.isName(client)) {
-      throw new IOException("the name of a client must stand before the @");
+      throw new IOException("expected a valid client name before the @");
     }
     return new AllowedRequester(PeerId.parse(text.substring(at + 1)), client);
   }

@@ -6,7 +6,7 @@ import io.grapevine.libp2p.peer.PeerId;
 
 /**
  * Identifies an attempt at a worker. The requester is part of it, because requesters choose the ids
- * of their jobs. The reservation names the bid on which the attempt may begin.
+ * of their jobs. The reservation identifies the bid that allows the attempt to start.
  */
 public record Assignment(PeerId requester, AttemptId attempt, ReservationId reservation) {
   @Override

@@ -11,13 +11,13 @@ import java.util.Optional;
 import java.util.SequencedMap;
 
 /**
- * The bids of this worker since its start, and the attempts on them that are over. A bid is
- * remembered for longer than its slots are reserved, so that a requester can use it while there is
- * room.
+ * Records the bids that this worker has made since startup, and the ended attempts that used them.
+ * A bid is retained after its reservation expires, so that a requester can still use it while the
+ * worker has a free slot.
  *
  * <p>This ensures that no attempt runs twice: an attempt begins only on a bid that is in the log,
- * and only if the log does not say that it is over. A bid is removed together with its attempts,
- * and its reservation id is never used again.
+ * and only if the log has not recorded the attempt as ended. A bid is removed together with its
+ * attempts, and its reservation id is never used again.
  */
 final class BidLog {
   /** The maximum number of bids in the log, which evicts in LRU order. */
@@ -41,11 +41,11 @@ final class BidLog {
   private record Key(PeerId requester, ReservationId reservation) {}
 
   /**
-   * @param ended for each attempt that is over, whether its handler was started
+   * @param ended for each ended attempt, whether its handler was started
    */
   private record Entry(Reservation bid, Instant until, Map<AttemptId, Boolean> ended) {}
 
-  /** Adds a bid, or notes that its slots are used or reserved again. */
+  /** Adds a bid, or refreshes it when its slots are used or reserved again. */
   void used(Reservation bid, Instant now) {
     Key key = new Key(bid.purpose().requester(), bid.id());
     Entry known = bids.get(key);
@@ -56,22 +56,22 @@ final class BidLog {
     }
   }
 
-  /** Whether the bid is in the log. One that was removed must not be added again. */
+  /** Whether the bid is in the log. An evicted bid must not be added again. */
   boolean has(Reservation bid) {
     return bids.containsKey(new Key(bid.purpose().requester(), bid.id()));
   }
 
-  /** The bid on which the attempt may begin; empty if it is unknown or too old. */
+  /** Returns the bid that allows the attempt to start; empty if it is unknown or has expired. */
   Optional<Reservation> find(Assignment assignment, Instant now) {
     return entry(assignment).filter(entry -> now.isBefore(entry.until())).map(Entry::bid);
   }
 
-  /** The attempt has run, and must not begin again. */
+  /** Records that the attempt has run, so that it cannot start again. */
   void end(Assignment assignment) {
     end(assignment, true);
   }
 
-  /** The attempt has not begun, and never must. */
+  /** Records that the attempt has not started, and must never start. */
   void forbid(Assignment assignment) {
     end(assignment, false);
   }
@@ -86,7 +86,7 @@ final class BidLog {
     }
   }
 
-  /** Whether the attempt is known to be over. */
+  /** Whether the attempt is known to have ended. */
   boolean isEnded(Assignment assignment) {
     return entry(assignment)
         .filter(entry -> entry.ended().containsKey(assignment.attempt()))

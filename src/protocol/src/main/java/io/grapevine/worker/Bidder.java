@@ -46,26 +46,27 @@ import org.jspecify.annotations.Nullable;
  * <p>A bid is a reservation: its slots are taken from the {@link Capacity} until an award uses them
  * or the bid expires. So a worker never promises more than it has, and jobs queue at their
  * requesters, except for a few {@link HeldJobs}. For each requester and kind of job, a {@link
- * Demand} remembers how many jobs wait there. When a slot becomes free, the worker sends a new bid
- * for it without waiting for another offer.
+ * Demand} tracks how many jobs are waiting at that requester. When a slot becomes free, the worker
+ * sends a new bid for it without waiting for another offer.
  *
  * <p>Slots are shared in the spirit of dominant resource fairness (Ghodsi and others, 2011). A
  * job's share of the machine is its largest share of any resource, slots included, and the next
- * free slot goes to the requester whose jobs add up to the least. Equal requesters take turns.
- * Within a requester, the priorities get their shares. Within a priority, each kind of job gets one
- * slot first; then kinds with more requirements are preferred, since fewer machines can run them.
+ * free slot goes to the requester whose jobs add up to the least. Requesters with equal shares take
+ * turns. A requester's slots are divided among its priorities by {@link PriorityShares}. Within a
+ * priority, each kind of job first gets one slot; then kinds with more requirements are preferred,
+ * since fewer machines can run them.
  *
  * <p>For example, requester A has a long queue and uses all eight slots. Requester B sends an offer
- * for ten jobs, and is answered {@code BUSY}. Nothing is killed. But when one of A's jobs ends, its
- * slot is not kept for A's next job as usual: B has the smaller share, and gets a bid. This repeats
- * until both have four.
+ * for ten jobs, and is refused with {@code BUSY}. No running job is preempted. But when one of A's
+ * jobs ends, its slot is not kept for A's next job as usual: B has the smaller share, and gets a
+ * bid. This repeats until both have four.
  *
  * <p>Two rules prevent waste and starvation. A slot that is reserved but not used is released early
- * when another demand needs it. And a large job that does not fit yet keeps its turn while smaller
- * ones drain, unless a single job that may run for days is in its way.
+ * when another demand needs it. And a large job that does not fit yet blocks new small jobs until
+ * enough resources are free, unless it would have to wait for a single job that may run for days.
  */
 final class Bidder {
-  /** The most demands that are remembered, and the most kinds of jobs whose run times are kept. */
+  /** The maximum number of tracked demands, and of job kinds whose run times are tracked. */
   static final int MAX_DEMANDS = 1_000;
 
   /**
@@ -75,19 +76,21 @@ final class Bidder {
   private static final Duration DEMAND_LIFE = Duration.ofSeconds(10);
 
   /**
-   * A slot for a waiting job is reserved for at least this time, since an award may be on its way.
+   * The minimum time for which a slot stays reserved for a waiting job, since an award may be in
+   * flight.
    */
   static final Duration AWARD_TIME = Duration.ofMillis(250);
 
   /**
-   * A work type without a slot gets one beyond the limit if other types fill the machine and have
-   * freed none for this long, or for the run time of its own jobs if that is longer.
+   * The longest time for which a work type may be starved. If other types fill the machine and have
+   * freed no slot for this long, a type without slots gets one extra slot beyond the machine's
+   * limit. If the type's own run time is longer than this, the run time is used instead.
    */
   private static final Duration MAX_BLOCKED = Duration.ofSeconds(2);
 
   /**
-   * A held job expects to wait no longer for a job of another kind, of which its requester knows
-   * nothing.
+   * The cap on the run time of competing jobs when estimating a held job's wait, because the held
+   * job's requester does not know about them.
    */
   private static final Duration MAX_RIVAL_RUN = Duration.ofSeconds(2);
 
@@ -100,12 +103,15 @@ final class Bidder {
   private final OfferRates rates = new OfferRates();
 
   /**
-   * In LRU order, in which equal demands take turns. One that is new, or gets or frees a slot, goes
-   * last.
+   * The demands in LRU order, which breaks ties round robin. A demand moves to the end when it is
+   * created, or gets or frees a slot.
    */
   private final SequencedMap<Purpose, Demand> demands = new LinkedHashMap<>();
 
-  /** The demands that have slots. They are few, however many kinds of jobs requesters make up. */
+  /**
+   * The demands that have slots. This set stays small, no matter how many kinds of jobs requesters
+   * create.
+   */
   private final Set<Demand> holders = new LinkedHashSet<>();
 
   private final BoundedMap<Kind, RunTimes> runTimes = new BoundedMap<>(MAX_DEMANDS);
@@ -143,7 +149,8 @@ final class Bidder {
   }
 
   /**
-   * Jobs that need much of the machine, or a handler with a limit of its own, leave fewer slots.
+   * Returns a pool's effective number of slots, which is lower if the running jobs need many
+   * resources or their handler sets its own limit.
    */
   private int slotsOf(WorkType pool) {
     return demands.values().stream()
@@ -161,17 +168,17 @@ final class Bidder {
         .orElse(0);
   }
 
-  /** How many such jobs the idle machine can run at once. */
+  /** Returns how many of the demand's jobs an idle machine can run concurrently. */
   private int limit(Demand demand) {
-    return Math.min(capacity.limit(demand.type()), demand.needs.room(List.of()));
+    return Math.min(capacity.limit(demand.type()), demand.needs.jobsThatFit(List.of()));
   }
 
-  /** The load of the slots for which these jobs compete. */
+  /** Returns the load of the slots for which the demand's jobs compete. */
   private Load load(Demand demand) {
     int running = sum(rivalsOf(demand), each -> each.running);
     int reserved = sum(rivalsOf(demand), each -> each.reserved);
     return new Load(
-        running, reserved, running + reserved + room(demand), rounded(cpu), rounded(memory));
+        running, reserved, running + reserved + freeSlots(demand), rounded(cpu), rounded(memory));
   }
 
   /** Rounds to two digits, which is enough to compare workers and keeps stored bids short. */
@@ -196,22 +203,22 @@ final class Bidder {
                 && (own.slots() == 0 || own.sharesSlotsWith(other.readiness)));
   }
 
-  /** How many more slots there are for these jobs. */
-  private int room(Demand demand) {
-    int room = capacity.room(demand.type());
-    int fitting = demand.needs.room(holders);
-    if (room == 0
+  /** Returns the number of additional slots available for the demand's jobs. */
+  private int freeSlots(Demand demand) {
+    int available = capacity.freeSlots(demand.type());
+    int fitting = demand.needs.jobsThatFit(holders);
+    if (available == 0
         && capacity.isAdaptive()
         && capacity.used(demand.type()) == 0
         && isBlocked(demand)) {
       return Math.min(1, fitting);
     }
-    room = Math.min(room, fitting);
-    if (room > 0 && demand.readiness.slots() > 0) {
+    available = Math.min(available, fitting);
+    if (available > 0 && demand.readiness.slots() > 0) {
       int used = holders.stream().filter(rivalsOf(demand)).mapToInt(Demand::slots).sum();
-      room = Math.min(room, demand.readiness.slots() - used);
+      available = Math.min(available, demand.readiness.slots() - used);
     }
-    return Math.clamp(Bid.MAX_SLOTS - (long) demand.slots(), 0, Math.max(0, room));
+    return Math.clamp(Bid.MAX_SLOTS - (long) demand.slots(), 0, Math.max(0, available));
   }
 
   private boolean isBlocked(Demand demand) {
@@ -250,8 +257,8 @@ final class Bidder {
         demand.isRefused = true;
         release(demand);
       }
-      // An offer for a rare machine reaches thousands of workers, so only a sample of them sends
-      // refusals.
+      // An offer that few machines qualify for reaches thousands of workers, so only a sample of
+      // them sends refusals.
       if (demand != null || offer.sample().wantsRefusalOf(context.self)) {
         refuse(offer, refusal.get());
       } else {
@@ -275,7 +282,10 @@ final class Bidder {
     }
   }
 
-  /** Adds a demand. At the limit, it evicts the longest silent one among those without slots. */
+  /**
+   * Adds a demand. At the size limit, evicts the demand without slots that has been inactive the
+   * longest.
+   */
   private Demand add(Purpose purpose, Offer offer, Readiness readiness) {
     if (demands.size() >= MAX_DEMANDS) {
       demands.values().stream()
@@ -308,7 +318,7 @@ final class Bidder {
     context.report(new WorkerReport.Refused(offer.id(), refusal.reason()));
   }
 
-  /** The refusal that does not depend on how busy the worker is. */
+  /** Returns the reason to refuse the offer regardless of the current load, if there is one. */
   private Optional<Refusal> refusalOf(Offer offer, Readiness readiness) {
     if (!config.allowsRequester(offer.requester())) {
       return Optional.of(
@@ -317,7 +327,7 @@ final class Bidder {
     }
     if (context.isDraining) {
       return Optional.of(
-          refusal(offer, RefusalReason.SHUTTING_DOWN, "this worker is about to stop"));
+          refusal(offer, RefusalReason.SHUTTING_DOWN, "this worker is shutting down"));
     }
     if (readiness.obstacle() != null) {
       return Optional.of(refusal(offer, RefusalReason.UNAVAILABLE, readiness.obstacle()));
@@ -361,14 +371,14 @@ final class Bidder {
 
   // Slots
 
-  /** Grants the free slots to jobs that wait, and returns the demands that got a bid. */
+  /** Grants the free slots to waiting jobs, and returns the demands that got a bid. */
   Set<Demand> grantFree() {
     holders.removeIf(each -> each.slots() == 0);
     forgetSilent();
     releaseUnused(
         waiting ->
             waiting.wantsSlot()
-                && room(waiting) < waiting.waiting + waiting.held - waiting.reserved);
+                && freeSlots(waiting) < waiting.waiting + waiting.held - waiting.reserved);
     Map<Demand, Integer> granted = new LinkedHashMap<>();
     for (Demand next = nextInTurn(); next != null; next = nextInTurn()) {
       reserve(next);
@@ -396,19 +406,19 @@ final class Bidder {
   }
 
   /**
-   * The demand that gets the next slot; absent if none can. One whose jobs need more of the machine
-   * than is free keeps its turn, or smaller jobs would starve it.
+   * Returns the demand that gets the next slot, or null if none can. A demand whose jobs need more
+   * resources than are free keeps its turn, because smaller jobs would otherwise starve it.
    */
   private @Nullable Demand nextInTurn() {
-    // Demands of one type without resource needs or a handler's slot limit have the same rivals, so
-    // checking one is enough.
+    // Demands of one type without resource needs or a handler's slot limit have the same
+    // competitors, so checking one is enough.
     Set<WorkType> seen = new LinkedHashSet<>();
     for (Demand demand : demands.values()) {
       if (demand.wantsSlot()
-          && room(demand) > 0
+          && freeSlots(demand) > 0
           && (demand.readiness.slots() > 0 || !demand.needs.isEmpty() || seen.add(demand.type()))) {
         Demand first = firstRival(demand);
-        if (room(first) > 0) {
+        if (freeSlots(first) > 0) {
           return first;
         }
       }
@@ -416,7 +426,10 @@ final class Bidder {
     return null;
   }
 
-  /** The waiting demand whose turn it is among the rivals of this one; this one if none waits. */
+  /**
+   * Returns the waiting demand that is next among those that compete with the given one, or the
+   * given demand if none is waiting.
+   */
   private Demand firstRival(Demand demand) {
     List<Demand> rivals = demands.values().stream().filter(rivalsOf(demand)).toList();
     Map<PeerId, Double> shares = new LinkedHashMap<>();
@@ -425,8 +438,8 @@ final class Bidder {
     rivals.forEach(each -> turns.merge(each.requester(), each.reservedSince, (a, b) -> max(a, b)));
     return rivals.stream()
         .filter(Demand::wantsSlot)
-        .filter(each -> each.readiness.slots() == 0 || room(each) > 0)
-        .filter(each -> each.needs.room(holders) > 0 || keepsTurn(each, demand))
+        .filter(each -> each.readiness.slots() == 0 || freeSlots(each) > 0)
+        .filter(each -> each.needs.jobsThatFit(holders) > 0 || keepsTurn(each, demand))
         .min(
             Comparator.comparingDouble((Demand each) -> shares.getOrDefault(each.requester(), 0.0))
                 .thenComparing(each -> turns.getOrDefault(each.requester(), Instant.EPOCH))
@@ -443,14 +456,15 @@ final class Bidder {
   }
 
   /**
-   * Whether a large job that does not fit yet blocks smaller ones, so that resources drain for it.
-   * It does if they need a resource that it lacks, and it would fit once the demands with queues
-   * have finished their current jobs. It does not wait like this for a lone job, which may run for
-   * days while the rest of the machine stands idle.
+   * Whether a large job that does not fit yet blocks smaller ones, so that enough resources become
+   * free for it. It does if the smaller jobs need a resource that it is short of, and it would fit
+   * once the demands with waiting jobs have finished their current jobs. It blocks nothing if it
+   * would have to wait for a one-off job, because that job may run for days while the rest of the
+   * machine stands idle.
    */
   private boolean keepsTurn(Demand large, Demand small) {
     List<Demand> lasting = holders.stream().filter(each -> each.waiting == 0).toList();
-    return large.needs.lacksAnyOf(small.needs, holders) && large.needs.room(lasting) > 0;
+    return large.needs.lacksAnyOf(small.needs, holders) && large.needs.jobsThatFit(lasting) > 0;
   }
 
   private double share(Demand demand) {
@@ -513,7 +527,7 @@ final class Bidder {
     }
   }
 
-  /** Frees the reserved slots. The requester has to ask again. */
+  /** Frees the demand's reserved slots. The requester must send a new offer to get more. */
   private void release(Demand demand) {
     if (demand.reserved > 0) {
       context.report(new WorkerReport.Released(demand.reserved));
@@ -527,9 +541,10 @@ final class Bidder {
   // Attempts
 
   /**
-   * An award has come for this bid: it uses a slot that is reserved for it, or a free one.
+   * Assigns a slot to an award on this bid, using a reserved slot if there is one and otherwise a
+   * free slot.
    *
-   * @param waiting the number of jobs that still wait at the requester
+   * @param waiting the number of jobs still waiting at the requester
    * @return false if no slot is free
    */
   boolean award(Reservation bid, int waiting) {
@@ -538,8 +553,8 @@ final class Bidder {
       return false;
     }
     if (demand.reserved == 0) {
-      releaseUnused(other -> other == demand && room(demand) == 0);
-      if (room(demand) == 0) {
+      releaseUnused(other -> other == demand && freeSlots(demand) == 0);
+      if (freeSlots(demand) == 0) {
         heard(demand, waiting + 1);
         return false;
       }
@@ -554,7 +569,10 @@ final class Bidder {
     return true;
   }
 
-  /** An award has found its slot given away, so the requester gets more time for the next one. */
+  /**
+   * Records that an award arrived after its slot was reassigned, and doubles the time allowed for
+   * the requester's next award.
+   */
   void cameLate(Reservation bid) {
     Optional.ofNullable(demands.get(bid.purpose()))
         .ifPresent(it -> it.awardTime = min(it.awardTime.multipliedBy(2), config.reservation()));
@@ -566,7 +584,10 @@ final class Bidder {
     return demand != null && demand.isRefused;
   }
 
-  /** Whether the jobs of this bid take turns at the slots, so that one of them may be held. */
+  /**
+   * Whether the bid's demand is still tracked. If not, its jobs must not be held, because an
+   * untracked demand never gets a slot.
+   */
   boolean isServing(Reservation bid) {
     return demands.containsKey(bid.purpose());
   }
@@ -576,8 +597,8 @@ final class Bidder {
   }
 
   /**
-   * How long the last held job of this bid will probably wait, if each rival has a turn between its
-   * own.
+   * Estimates how long the bid's last held job will wait, assuming that slots rotate among all
+   * competing demands.
    */
   Duration expectedWait(Reservation bid) {
     Demand own = demandOf(bid);
@@ -594,8 +615,8 @@ final class Bidder {
   }
 
   /**
-   * Takes a reserved slot for which a held job waits, and returns whose it is; null if there is
-   * none.
+   * Takes a reserved slot that a held job is waiting for, and returns the slot's purpose; null if
+   * there is no such slot.
    */
   @Nullable Purpose takeForHeld() {
     for (Demand demand : holders) {
@@ -608,7 +629,7 @@ final class Bidder {
     return null;
   }
 
-  /** The slot of an attempt is free. Returns the demand that had it. */
+  /** Frees the attempt's slot, and returns the demand that had it. */
   Demand freed(OpenAttempt attempt) {
     forgetSilent();
     Demand demand = demandOf(attempt.bid);
@@ -619,14 +640,14 @@ final class Bidder {
   }
 
   /**
-   * Keeps a slot that was just freed for the next job of its requester, unless it is the turn of
-   * other jobs.
+   * Reserves a slot that was just freed for the same requester's next job, unless other jobs are
+   * next in line.
    *
    * @return how long the slot is reserved; zero if it is not
    */
   Duration keep(Demand demand, Reservation bid) {
     if (demand.isRefused
-        || room(demand) == 0
+        || freeSlots(demand) == 0
         || firstRival(demand) != demand
         || !context.bids.has(bid)) {
       return Duration.ZERO;
@@ -637,7 +658,8 @@ final class Bidder {
   }
 
   private Demand demandOf(Reservation attempt) {
-    return Objects.requireNonNull(demands.get(attempt.purpose()), "a demand with slots stays");
+    return Objects.requireNonNull(
+        demands.get(attempt.purpose()), "a demand with slots must not be evicted");
   }
 
   // Run times
@@ -647,10 +669,10 @@ final class Bidder {
     Demand demand = demandOf(bid);
     double seconds = Duration.between(startedAt, context.now()).toNanos() / 1e9;
     learn(bid.purpose().kind(), seconds);
-    // A slot whose next job is on its way is busy, too.
+    // A reserved slot whose next job is in transit also counts as busy.
     ToIntFunction<Demand> busy = each -> isUnused(each) ? each.running : each.slots();
     WorkType type = demand.type();
-    boolean isFull = capacity.room(type) == 0;
+    boolean isFull = capacity.freeSlots(type) == 0;
     capacity.adapt(
         type,
         limit -> {
@@ -689,13 +711,13 @@ final class Bidder {
     }
   }
 
-  /** Frees all slots that are reserved, because the worker accepts no more awards. */
+  /** Frees all reserved slots, because the worker accepts no more awards. */
   void drain() {
     context.isDraining = true;
     withdraw(config.concurrency().keySet());
   }
 
-  /** Frees the reserved slots of these types. A requester gets further ones only by a new offer. */
+  /** Frees the reserved slots of these types. A requester must send a new offer to get more. */
   void withdraw(Set<WorkType> types) {
     for (Demand demand : demands.values()) {
       if (types.contains(demand.type())) {
@@ -718,7 +740,7 @@ final class Bidder {
         .min(Instant::compareTo);
   }
 
-  /** The number of slots of a type that wait for an award. */
+  /** The number of a type's slots that are reserved and waiting for an award. */
   int reserved(WorkType type) {
     return sum(each -> each.type().equals(type), each -> each.reserved);
   }

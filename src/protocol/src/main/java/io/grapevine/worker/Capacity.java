@@ -7,11 +7,10 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * Counts the slots in use: those of attempts, and those that are reserved for requesters. Each work
- * type has a limit. It is fixed if the handler names one. Otherwise it is found by an {@link
- * AdaptiveLimit}, and such types share the machine: a job of a type with four slots uses a quarter
- * of it. If the owner has set a number of shared slots, that takes the place of each adaptive
- * limit.
+ * Counts the slots in use, both by attempts and by reservations. Each work type has a limit, which
+ * is fixed if the handler specifies one. Otherwise an {@link AdaptiveLimit} determines it, and all
+ * such types share the machine: a job of a type with four slots uses a quarter of it. If the owner
+ * has configured a number of shared slots, that number replaces every adaptive limit.
  */
 final class Capacity {
   private static final double ROUNDING = 1e-6;
@@ -35,7 +34,7 @@ final class Capacity {
         .forEach(type -> adaptive.put(type, new AdaptiveLimit(processors)));
   }
 
-  /** How many slots of the type there are. */
+  /** Returns the total number of slots for the type. */
   int limit(WorkType type) {
     AdaptiveLimit found = adaptive.get(type);
     if (found == null) {
@@ -44,35 +43,39 @@ final class Capacity {
     return isAdaptive() ? found.limit() : sharedSlots;
   }
 
-  /** Whether the shared limit is the worker's own estimate, which it may exceed. */
+  /**
+   * Whether the limit on shared slots is estimated rather than configured. The worker may exceed an
+   * estimated limit.
+   */
   boolean isAdaptive() {
     return sharedSlots == 0;
   }
 
   /** How many more slots of the type can be taken now. */
-  int room(WorkType type) {
-    int room = limit(type) - used(type);
+  int freeSlots(WorkType type) {
+    int available = limit(type) - used(type);
     if (adaptive.containsKey(type)) {
       double free = 1 + ROUNDING;
       for (WorkType each : adaptive.keySet()) {
         free -= (double) used(each) / limit(each);
       }
-      room = Math.min(room, (int) (free * limit(type)));
+      available = Math.min(available, (int) (free * limit(type)));
     }
-    return Math.max(0, room);
+    return Math.max(0, available);
   }
 
   int used(WorkType type) {
     return used.getOrDefault(type, 0);
   }
 
-  /** Whether slots of one type leave less room for the other. */
+  /** Whether the two types compete for the same slots. */
   boolean areShared(WorkType one, WorkType other) {
     return one.equals(other) || (adaptive.containsKey(one) && adaptive.containsKey(other));
   }
 
   /**
-   * A type that stands for all types whose slots {@linkplain #areShared are shared} with this one.
+   * Returns a representative for all types whose slots {@linkplain #areShared are shared} with the
+   * given type.
    */
   WorkType poolOf(WorkType type) {
     return adaptive.containsKey(type) ? adaptive.firstKey() : type;
@@ -95,16 +98,16 @@ final class Capacity {
   }
 
   /** Applies an update to the adaptive limit of a type. Does nothing if its limit is fixed. */
-  void adapt(WorkType type, Consumer<AdaptiveLimit> news) {
+  void adapt(WorkType type, Consumer<AdaptiveLimit> update) {
     AdaptiveLimit found = adaptive.get(type);
     if (found != null && isAdaptive()) {
-      news.accept(found);
+      update.accept(found);
     }
   }
 
   @Override
   public String toString() {
-    return "slots in use are %s of fixed limits %s and found limits %s"
+    return "slots in use: %s, fixed limits: %s, types with adaptive limits: %s"
         .formatted(used, fixed, adaptive.keySet());
   }
 }

@@ -8,7 +8,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
 
-/** What one requester wants for one kind of job, and the slots that it has for them. */
+/** One requester's demand for slots for one kind of job, and the slots that it currently has. */
 final class Demand {
   final Reservation.Purpose purpose;
 
@@ -19,25 +19,26 @@ final class Demand {
   /** Whether the latest offer was refused, so that no more slots are granted. */
   boolean isRefused;
 
-  /** Jobs that wait at the requester, by its latest offer or award. */
+  /** The number of jobs waiting at the requester, according to its latest offer or award. */
   int waiting;
 
   Instant heardAt;
 
-  /** Jobs that wait here, as {@link HeldJobs}. */
+  /** The number of jobs waiting at this worker as {@link HeldJobs}. */
   int held;
 
-  /** Slots with an attempt. */
+  /** The number of slots in use by attempts. */
   int running;
 
-  /** Slots that wait for an award. */
+  /** The number of slots that are reserved and waiting for an award. */
   int reserved;
 
   /** When the latest slot was granted or kept. */
   Instant reservedSince = Instant.EPOCH;
 
   /**
-   * How long a slot waits for an award although others want it. A slow store needs more than usual.
+   * How long a reserved slot waits for an award while other demands want it. It grows for a
+   * requester with a slow store.
    */
   Duration awardTime = Bidder.AWARD_TIME;
 

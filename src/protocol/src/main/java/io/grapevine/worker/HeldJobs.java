@@ -16,42 +16,51 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The jobs that wait at this worker for a slot, so that none stands idle while its next award is
- * stored and sent. Their awards are confirmed, and their payloads come as usual. When a slot goes
- * to their requester, the oldest held job of that kind begins.
+ * The prefetched jobs that wait at this worker for a slot, so that no slot is idle while its next
+ * award is stored and sent. Their awards are confirmed, and their payloads are transferred as
+ * usual. When a slot is granted to their requester, the oldest held job of that kind starts.
  *
- * <p>A job that has waited much longer than expected goes back to its requester. That happens when
- * a job ahead of it turns out to be long. The longer its payload has travelled, the longer it
- * stays.
+ * <p>A job that has waited much longer than expected is returned to its requester. This happens
+ * when a job ahead of it turns out to be slow. The longer its payload took to transfer, the longer
+ * the job is held.
  */
 final class HeldJobs {
-  /** The least time for which a job waits. */
+  /** The minimum time for which a job is held before it is returned. */
   static final Duration MIN_WAIT = Duration.ofSeconds(1);
 
-  /** Beyond that, it waits so many times as long as its expected wait and its transfer together. */
-  private static final int PATIENCE = 3;
+  /**
+   * In addition to {@link #MIN_WAIT}, a job is held for this multiple of the sum of its expected
+   * wait and its transfer time.
+   */
+  private static final int WAIT_FACTOR = 3;
 
-  private static final Duration LOOK_INTERVAL = Duration.ofMillis(250);
+  private static final Duration CHECK_INTERVAL = Duration.ofMillis(250);
   private static final int MAX_JOBS = 256;
 
-  /** The most bytes of the payloads that are not large enough for the disk. */
+  /**
+   * The maximum total size of the held payloads that are kept in memory rather than on disk, in
+   * bytes.
+   */
   private static final int MAX_MEMORY = 24 << 20;
 
   private final WorkerContext context;
   private final Bidder bidder;
 
-  /** The oldest first. */
+  /** The held jobs, oldest first. */
   private final Map<Assignment, Held> jobs = new LinkedHashMap<>();
 
   private long memory;
 
-  /** One timer serves all jobs, since most of them leave before it is due. */
-  private Instant lookAt = Instant.MAX;
+  /**
+   * The time of the next check. One timer serves all jobs, since most of them start before it
+   * fires.
+   */
+  private Instant checkAt = Instant.MAX;
 
   /**
-   * A job that waits.
+   * A held job.
    *
-   * @param since when its award came
+   * @param since when the job's award arrived
    * @param until when the job is returned to its requester
    * @param payload the payload, or null until it has arrived
    */
@@ -67,7 +76,10 @@ final class HeldJobs {
     this.bidder = bidder;
   }
 
-  /** Confirms an award without a slot. Returns false if there is no room for it. */
+  /**
+   * Confirms and holds an award that has no slot. Returns false if the limit on held jobs or their
+   * memory has been reached.
+   */
   boolean add(WorkerEvent.AwardReceived award, Reservation bid) {
     if (jobs.size() >= MAX_JOBS || memory >= MAX_MEMORY) {
       return false;
@@ -78,12 +90,12 @@ final class HeldJobs {
     return true;
   }
 
-  /** Holds a job whose award is confirmed, and whose payload has yet to come. */
+  /** Holds a job whose award is confirmed, but whose payload has not arrived yet. */
   void put(WorkerEvent.AwardReceived award, Reservation bid) {
     Held job = new Held(award, bid, context.now(), context.now().plus(leaseOf(award)), null);
     jobs.put(award.assignment(), job);
     count(job, 1);
-    lookSoon(job);
+    scheduleCheck(job);
   }
 
   boolean hasPayloadFor(Reservation.Purpose purpose) {
@@ -95,15 +107,15 @@ final class HeldJobs {
         OpenAttempt.MIN_LEASE, Comparables.min(award.lease(), OpenAttempt.MAX_LEASE));
   }
 
-  private void lookSoon(Held job) {
-    lookAt =
+  private void scheduleCheck(Held job) {
+    checkAt =
         Comparables.min(
-            lookAt,
+            checkAt,
             context
                 .now()
                 .plus(
                     Comparables.min(
-                        LOOK_INTERVAL,
+                        CHECK_INTERVAL,
                         Duration.ofNanos(
                             leaseOf(job.award).toNanos() / OpenAttempt.HEARTBEATS_PER_LEASE))));
   }
@@ -119,9 +131,9 @@ final class HeldJobs {
   }
 
   /**
-   * Notes news of a job's payload.
+   * Extends a held job's deadline when part or all of its payload has arrived.
    *
-   * @param payload the payload, or null until it has arrived
+   * @param payload the complete payload, or null while it is still arriving
    */
   void payloadArrived(Assignment assignment, @Nullable Content payload) {
     Held job = jobs.get(assignment);
@@ -130,7 +142,7 @@ final class HeldJobs {
           payload == null
               ? leaseOf(job.award)
               : MIN_WAIT.plusMillis(
-                  PATIENCE
+                  WAIT_FACTOR
                       * bidder
                           .expectedWait(job.bid)
                           .plus(Duration.between(job.since, context.now()))
@@ -140,7 +152,10 @@ final class HeldJobs {
     }
   }
 
-  /** Removes the oldest job that waits for such a slot, and prefers one whose payload has come. */
+  /**
+   * Removes and returns the oldest job with the given purpose, preferring one whose payload has
+   * arrived.
+   */
   Held next(Reservation.Purpose purpose) {
     Held next =
         waitingFor(purpose)
@@ -164,29 +179,29 @@ final class HeldJobs {
     return jobs.keySet().stream().anyMatch(wanted);
   }
 
-  /** Forgets a job, whose award may then be presented anew. Returns whether it was held. */
+  /** Removes a job. The requester may then resend its award. Returns whether the job was held. */
   boolean remove(Assignment assignment) {
     Held job = jobs.remove(assignment);
     if (job != null) {
       count(job, -1);
     }
-    lookAt = jobs.isEmpty() ? Instant.MAX : lookAt;
+    checkAt = jobs.isEmpty() ? Instant.MAX : checkAt;
     return job != null;
   }
 
   /**
-   * Gives back the jobs that have waited for too long or in vain, and renews the leases of the
-   * others.
+   * Hands back the jobs that have timed out or whose bids were withdrawn, and renews the leases of
+   * the others.
    */
   void expire() {
-    if (context.isPast(lookAt)) {
-      lookAt = Instant.MAX;
+    if (context.isPast(checkAt)) {
+      checkAt = Instant.MAX;
       for (Held job : List.copyOf(jobs.values())) {
         if (context.isPast(job.until) || bidder.isWithdrawn(job.bid)) {
           giveBack(job.award.assignment());
         } else {
           context.emit(new WorkerEffect.SendHeartbeat(job.award.assignment(), null));
-          lookSoon(job);
+          scheduleCheck(job);
         }
       }
     }
@@ -196,7 +211,10 @@ final class HeldJobs {
     List.copyOf(jobs.keySet()).forEach(this::giveBack);
   }
 
-  /** Tells the requester that the job has not begun, and makes sure that it never does. */
+  /**
+   * Reports to the requester that the job has not started, and ensures that this attempt never
+   * starts.
+   */
   private void giveBack(Assignment assignment) {
     remove(assignment);
     context.bids.forbid(assignment);
@@ -206,6 +224,6 @@ final class HeldJobs {
   }
 
   Optional<Instant> nextDeadline() {
-    return Optional.of(lookAt).filter(Instant.MAX::isAfter);
+    return Optional.of(checkAt).filter(Instant.MAX::isAfter);
   }
 }

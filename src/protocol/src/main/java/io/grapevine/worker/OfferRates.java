@@ -21,7 +21,7 @@ final class OfferRates {
 
   private final BoundedMap<PeerId, RateLimit> rates = new BoundedMap<>(MAX_REQUESTERS);
 
-  /** Counts an offer; false if it is one too many. */
+  /** Counts an offer, and returns false if the requester has exceeded its rate limit. */
   boolean admits(PeerId requester, Instant now) {
     RateLimit rate = rates.computeIfAbsent(requester, _ -> RateLimit.perSecond(PER_SECOND));
     rates.putLast(requester, rate);

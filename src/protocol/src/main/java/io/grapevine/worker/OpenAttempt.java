@@ -10,21 +10,30 @@ import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/** An attempt that uses a slot: it waits for its payload, or its handler runs. */
+/**
+ * An attempt that occupies a slot, either because it is waiting for its payload or because its
+ * handler is running.
+ */
 final class OpenAttempt {
-  /** A shorter lease would need too many heartbeats. */
+  /** The minimum lease. A shorter one would require too many heartbeats. */
   static final Duration MIN_LEASE = Duration.ofMillis(100);
 
-  /** With a longer lease, a payload that never comes would hold a slot for too long. */
+  /**
+   * The maximum lease. With a longer one, a payload that never arrives would block a slot for too
+   * long.
+   */
   static final Duration MAX_LEASE = Duration.ofMinutes(1);
 
-  /** Longer jobs are stopped after this time. */
+  /** The maximum run time of a handler. */
   static final Duration MAX_TIME_LEFT = Duration.ofDays(365);
 
-  /** Shortest time between two heartbeats because of progress; a shorter run reports none. */
+  /**
+   * The minimum interval between heartbeats that are triggered by progress. A run shorter than this
+   * reports no progress.
+   */
   private static final Duration PROGRESS_INTERVAL = Duration.ofMillis(500);
 
-  /** Pause between two checks whether a requester without a channel still wants the attempt. */
+  /** The interval between checks of whether a disconnected requester still wants the attempt. */
   static final Duration CHECK_INTERVAL = Duration.ofSeconds(3);
 
   static final int HEARTBEATS_PER_LEASE = 3;
@@ -32,21 +41,21 @@ final class OpenAttempt {
   final Assignment assignment;
   final Reservation bid;
 
-  /** The client that submitted the job; null if the requester did not name one. */
+  /** The client that submitted the job; null if the award does not identify one. */
   final @Nullable Client submitter;
 
-  /** The award whose payload has not come yet; absent once the handler runs. */
+  /** The award, while its payload has not arrived yet; null once the handler is running. */
   WorkerEvent.@Nullable AwardReceived awaited;
 
   Instant startedAt = Instant.MAX;
 
-  /** The size of its payload if that is large, and so needs room on the disk; else 0. */
+  /** The payload size in bytes if the payload is large enough to be stored on disk; otherwise 0. */
   long largePayloadSize;
 
   /** Whether the requester is connected; if not, there are no heartbeats. */
   boolean isConnected;
 
-  /** The progress that the requester does not know yet. */
+  /** The progress that has not been sent to the requester yet. */
   @Nullable Progress progress;
 
   /** How long the requester waits for a heartbeat before it suspects this worker. */
@@ -69,7 +78,7 @@ final class OpenAttempt {
     return awaited == null;
   }
 
-  /** The requester has presented the award. */
+  /** Records that the requester has sent or resent the award, and applies the requested lease. */
   void connected(Duration asked, Instant now) {
     isConnected = true;
     lease = max(MIN_LEASE, min(asked, MAX_LEASE));

@@ -50,27 +50,34 @@ record ResourceShares(Map<String, Double> shares) {
     return shares.values().stream().mapToDouble(share -> share).max().orElse(0);
   }
 
-  /** Whether both use the same resource. */
+  /** Whether these needs and the other needs have a resource in common. */
   boolean overlaps(ResourceShares other) {
     return !isEmpty() && shares.keySet().stream().anyMatch(other.shares::containsKey);
   }
 
-  /** How many such jobs fit beside the slots of these demands. */
-  int room(Collection<Demand> holders) {
-    int room = Integer.MAX_VALUE;
+  /**
+   * Returns how many more jobs with these needs fit, given the resources used by the slots of
+   * {@code holders}.
+   */
+  int jobsThatFit(Collection<Demand> holders) {
+    int jobs = Integer.MAX_VALUE;
     for (String resource : shares.keySet()) {
-      room = Math.min(room, room(resource, holders));
+      jobs = Math.min(jobs, jobsThatFit(resource, holders));
     }
-    return room;
+    return jobs;
   }
 
-  /** Whether no such job fits beside these slots, for lack of a resource that the other uses. */
+  /**
+   * Whether a job with these needs does not fit because it lacks a resource that {@code other} also
+   * uses.
+   */
   boolean lacksAnyOf(ResourceShares other, Collection<Demand> holders) {
     return shares.keySet().stream()
-        .anyMatch(resource -> other.shares.containsKey(resource) && room(resource, holders) == 0);
+        .anyMatch(
+            resource -> other.shares.containsKey(resource) && jobsThatFit(resource, holders) == 0);
   }
 
-  private int room(String resource, Collection<Demand> holders) {
+  private int jobsThatFit(String resource, Collection<Demand> holders) {
     double free = 1 + ROUNDING;
     for (Demand holder : holders) {
       free -= holder.slots() * holder.needs.shares.getOrDefault(resource, 0.0);

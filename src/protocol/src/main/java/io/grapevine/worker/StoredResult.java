@@ -6,16 +6,16 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * Describes a result that is kept.
+ * Metadata of a result that the worker retains until it is acknowledged.
  *
  * @param digest the result's {@linkplain io.grapevine.job.Content#fingerprint fingerprint}
- * @param size the bytes of its row, which has no files
- * @param since when the handler returned it
+ * @param size the size of the result's database row in bytes, excluding files
+ * @param since when the handler returned the result
  */
 public record StoredResult(
     Assignment assignment, Digest digest, long size, Usage usage, Instant since) {
 
-  /** The same result by a clock that is ahead by this much. */
+  /** Returns a copy whose timestamp is shifted by the given duration. */
   public StoredResult shifted(Duration by) {
     return new StoredResult(assignment, digest, size, usage, since.plus(by));
   }

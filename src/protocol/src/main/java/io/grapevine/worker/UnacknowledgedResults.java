@@ -22,20 +22,24 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delivers results, and keeps them until their requesters acknowledge them. Their number, their age
- * and the size of their rows are limited; the oldest are removed first. Their files do not count,
- * since those are on the disk from the start. A result whose requester is not connected, or does
- * not acknowledge it at once, is moved to disk, where it survives a restart. A write that fails is
- * repeated as long as the result is kept.
+ * Delivers results, and retains them until their requesters acknowledge them. The number, age and
+ * total size of the retained results are limited; the oldest are evicted first. A result's files do
+ * not count towards the size, since they are always on disk. A result whose requester is
+ * disconnected, or does not acknowledge it promptly, is moved to disk, where it survives a restart.
+ * A failed write is retried for as long as the result is retained.
  *
- * <p>The peer's own requester may take any time. It is late only if the store is, and a copy would
- * queue behind the very write that it stands in for.
+ * <p>The acknowledgement timeout does not apply to this peer's own requester. That requester is
+ * late only if the store is slow, and writing a copy would queue behind the write that it is meant
+ * to back up.
  */
 final class UnacknowledgedResults {
-  /** How long a connected requester has before its result is copied to disk. */
+  /** How long a connected requester has to acknowledge a result before it is copied to disk. */
   static final Duration ACKNOWLEDGEMENT_WAIT = Duration.ofSeconds(1);
 
-  /** The interval after a failed write. It doubles each time, since a result can be large. */
+  /**
+   * The initial delay before a failed write is retried. It doubles each time, since a result can be
+   * large.
+   */
   private static final Duration MIN_RETRY_INTERVAL = Duration.ofSeconds(2);
 
   private static final Duration MAX_RETRY_INTERVAL = Duration.ofMinutes(1);
@@ -52,7 +56,10 @@ final class UnacknowledgedResults {
   /** The results whose write to disk failed, with the time of the next try. */
   private final Map<Kept, Instant> retries = new LinkedHashMap<>();
 
-  /** The latest failures of handlers. Nothing acknowledges them, so any may have been missed. */
+  /**
+   * The most recent handler failures. Failures are not acknowledged, so a requester may have missed
+   * any of them.
+   */
   private final Map<Assignment, Failure> failures = new BoundedMap<>(MAX_FAILURES);
 
   private long diskBytes;
@@ -92,7 +99,7 @@ final class UnacknowledgedResults {
   // Requesters
 
   /**
-   * A handler is done: sends the result if the requester is connected, and keeps it.
+   * Retains the result of a finished handler, and sends it if the requester is connected.
    *
    * @param slotFor how long the slot is reserved for the next award
    */
@@ -111,13 +118,16 @@ final class UnacknowledgedResults {
       write(kept);
       checkLater(kept);
     }
-    makeRoom();
+    evictOverLimits();
     if (isConnected) {
       context.emit(new WorkerEffect.SendResult(assignment, result, done.usage(), slotFor));
     }
   }
 
-  /** A handler has failed. A requester that presents the award again hears that verdict. */
+  /**
+   * Records a handler's failure, so that it can be reported again if the requester resends the
+   * award.
+   */
   void failed(Assignment assignment, Failure failure) {
     context.bids.end(assignment);
     failures.put(assignment, failure);
@@ -151,13 +161,16 @@ final class UnacknowledgedResults {
       return true;
     }
     if (context.bids.isForbidden(assignment)) {
-      // This reason tells the requester that even a job which runs at most once may go elsewhere.
+      // This reason tells the requester that even an at-most-once job may be sent to another
+      // worker.
       context.decline(assignment, DeclineReason.NO_CAPACITY, "the attempt had not begun");
       return true;
     }
     if (context.bids.isEnded(assignment)) {
       context.decline(
-          assignment, DeclineReason.ALREADY_ENDED, "it ran here, and its result is gone");
+          assignment,
+          DeclineReason.ALREADY_ENDED,
+          "the attempt already ran on this worker, and its result is gone");
       return true;
     }
     return false;
@@ -179,8 +192,8 @@ final class UnacknowledgedResults {
   }
 
   /**
-   * Asks whether the results without a connected requester are still wanted. One that is not gets
-   * cancelled.
+   * Asks disconnected requesters whether they still want their results. Unwanted results are then
+   * discarded.
    */
   private void check() {
     checkAt = Instant.MAX;
@@ -192,7 +205,7 @@ final class UnacknowledgedResults {
     }
   }
 
-  /** The longer a result has been kept, the less often it is asked about. */
+  /** Schedules the next check. The interval grows with the result's age. */
   private void checkLater(Kept kept) {
     Duration age = Duration.between(kept.about.since(), context.now());
     checkAt =
@@ -220,8 +233,8 @@ final class UnacknowledgedResults {
   // Disk
 
   /**
-   * Adds the results that are on disk after a restart. If the clock was set back, they are kept no
-   * longer than a new one.
+   * Adds the results found on disk after a restart. Timestamps are capped at now, so that a clock
+   * that was set back does not extend their retention.
    */
   void found(List<StoredResult> stored) {
     Map<Assignment, Kept> newer = new LinkedHashMap<>(results);
@@ -235,11 +248,11 @@ final class UnacknowledgedResults {
     }
     results.putAll(newer);
     checkAt = context.now().plus(OpenAttempt.CHECK_INTERVAL);
-    makeRoom();
+    evictOverLimits();
     expire();
   }
 
-  /** Copies all results to disk, because this worker stops. */
+  /** Copies all results to disk before the worker stops. */
   void writeAll() {
     results.values().forEach(this::write);
   }
@@ -258,13 +271,13 @@ final class UnacknowledgedResults {
     }
   }
 
-  /** The result was written to disk. */
+  /** Drops the in-memory copy of a result that has been written to disk. */
   void stored(Assignment assignment) {
     Kept kept = results.get(assignment);
     if (kept != null && kept.isCopied && kept.content != null) {
       kept.content = null;
       diskBytes += kept.sizeOnDisk();
-      makeRoom();
+      evictOverLimits();
     }
   }
 
@@ -277,7 +290,7 @@ final class UnacknowledgedResults {
     }
   }
 
-  private void makeRoom() {
+  private void evictOverLimits() {
     while (results.size() > config.maxResults()) {
       expire(results.firstEntry().getKey());
     }
@@ -298,7 +311,10 @@ final class UnacknowledgedResults {
     }
   }
 
-  /** The result is lost, and its requester has to run the job again. */
+  /**
+   * Discards a result that cannot be read, and reports a retryable failure so that the requester
+   * runs the job again.
+   */
   void unreadable(Assignment assignment) {
     Kept kept = results.get(assignment);
     expire(assignment);
@@ -312,7 +328,7 @@ final class UnacknowledgedResults {
 
   // Timers
 
-  /** Copies to disk what is not acknowledged in time, and removes what is too old. */
+  /** Copies results that were not acknowledged in time to disk, and removes expired results. */
   void expire() {
     if (context.isPast(checkAt)) {
       check();
@@ -320,7 +336,7 @@ final class UnacknowledgedResults {
     while (nextWrite().filter(context::isPast).isPresent()) {
       write(unwritten.getFirst());
     }
-    // All are kept for the same time, so the oldest expires first.
+    // All results have the same retention time, so the oldest expires first.
     while (nextExpiry().filter(context::isPast).isPresent()) {
       expire(results.firstEntry().getKey());
     }

@@ -25,23 +25,24 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
 /**
- * The worker of a peer: gives slots to requesters, accepts awards, starts handlers, and keeps
- * results until they are acknowledged. A job comes when a slot is free for it, and only a few wait
- * here, as {@link HeldJobs}.
+ * The worker's side of the protocol: it grants slots to requesters, accepts awards, starts
+ * handlers, and retains results until they are acknowledged. A job is normally sent only when a
+ * slot is free, so just a few jobs wait here, as {@link HeldJobs}.
  *
- * <p>Two guarantees hold whatever requesters and the network do. Reserved slots and attempts never
- * use more slots than there are; if assertions are enabled, this is verified after each event. And
- * an attempt runs at most once, because it begins only on a bid that this worker has made since its
- * start, and which it forgets together with the attempts on it.
+ * <p>Two guarantees hold whatever requesters and the network do. Reservations and attempts never
+ * use more slots than the worker has; if assertions are enabled, this is verified after each event.
+ * And an attempt runs at most once, because it can start only on a bid that this worker has made
+ * since startup, and a bid is evicted together with the record of its attempts.
  *
- * <p>A requester cannot cancel an attempt whose stream is broken. So the worker asks about such a
- * result or attempt every few seconds, and stops it as soon as the two meet again and it is not
- * wanted.
+ * <p>A requester cannot cancel an attempt whose stream is broken. The worker therefore polls the
+ * requester about such an attempt or result every few seconds, and discards it once the requester
+ * is reachable and no longer wants it.
  *
- * <p>An attempt outlives its requester: the one that takes the job over attaches to it, and gets
- * the result. {@link AttemptHolders} says which requester is obeyed.
+ * <p>An attempt outlives its requester: a requester that takes over the job attaches to the
+ * attempt, and receives the result. {@link AttemptHolders} decides which requester controls an
+ * attempt.
  *
- * <p>No message of a requester makes the worker throw: an invalid one is declined or ignored.
+ * <p>No message from a requester can cause an exception: invalid messages are declined or ignored.
  */
 public final class Worker {
   private final WorkerContext context;
@@ -56,16 +57,17 @@ public final class Worker {
    */
   private final Map<Assignment, OpenAttempt> open = new LinkedHashMap<>();
 
-  /** The attempts whose handlers were interrupted. They keep their slots until they return. */
+  /**
+   * The attempts whose handlers were interrupted. Each keeps its slot until its handler returns.
+   */
   private final Map<Assignment, OpenAttempt> stopping = new LinkedHashMap<>();
 
   private Optional<Instant> nextDeadline = Optional.empty();
 
   /**
-   * A worker without reservations and attempts.
+   * Creates a worker without reservations or attempts.
    *
-   * @param random the source of randomness for the ids of reservations; must not repeat what it
-   *     gave before a restart
+   * @param random the source of reservation ids; must not repeat its sequence after a restart
    */
   public Worker(PeerId self, WorkerConfig config, RandomGenerator random) {
     context = new WorkerContext(self, config);
@@ -76,7 +78,7 @@ public final class Worker {
   }
 
   /**
-   * Processes one event, after everything that was due by now.
+   * Runs all timers that are due, and then processes one event.
    *
    * @param now the current time, which must not be earlier than in the previous call
    * @return the effects, to be carried out in this order
@@ -118,13 +120,12 @@ public final class Worker {
   }
 
   /**
-   * How busy the worker is. Its slots are those of all its types together.
+   * Returns the worker's load, with the slots summed over all its work types.
    *
-   * @param cpu the share of the processors in use; a value outside 0 to 1 is replaced by the
-   *     nearest
-   * @param memory the share of the memory in use, also clamped to the range 0 to 1
-   * @param isNominal whether the limit of a type is a mere ceiling. Such a type adds only the slots
-   *     that its handler has reported, unless the worker has no others
+   * @param cpu the CPU utilization; clamped to the range 0 to 1
+   * @param memory the memory utilization; clamped to the range 0 to 1
+   * @param isNominal tests whether a type's limit is only an upper bound. Such a type contributes
+   *     only the slots that its handler has reported, unless the worker has no other slots
    */
   public Load load(double cpu, double memory, Predicate<WorkType> isNominal) {
     return bidder.load(cpu, memory, isNominal);
@@ -136,8 +137,8 @@ public final class Worker {
   }
 
   /**
-   * Whether the worker accepts no new work and has none to wait for: no attempt is open, and no
-   * requester is about to acknowledge a result.
+   * Whether draining is complete: the worker accepts no new work, no attempt is open, and no
+   * acknowledgement from a connected requester is outstanding.
    */
   public boolean isDrained() {
     return context.isDraining && open.isEmpty() && !results.isAnyAwaited();
@@ -188,7 +189,7 @@ public final class Worker {
       case WorkerEvent.ResultLoaded it -> results.loaded(it.assignment(), it.result());
       case WorkerEvent.ResultUnreadable it -> results.unreadable(it.assignment());
       case WorkerEvent.BidsWithdrawn(var types) -> bidder.withdraw(types);
-      case WorkerEvent.RoomMeasured(long bytes) -> context.room = bytes;
+      case WorkerEvent.DiskSpaceMeasured(long bytes) -> context.freeDiskBytes = bytes;
       case WorkerEvent.DrainRequested() -> drain();
       case WorkerEvent.StopRequested() -> {
         drain();
@@ -225,7 +226,7 @@ public final class Worker {
       return;
     }
     if (context.isDraining) {
-      context.decline(assignment, DeclineReason.SHUTTING_DOWN, "this worker is about to stop");
+      context.decline(assignment, DeclineReason.SHUTTING_DOWN, "this worker is shutting down");
       return;
     }
     Optional<Reservation> bid = context.bids.find(assignment, context.now());
@@ -239,15 +240,16 @@ public final class Worker {
       context.decline(
           assignment, DeclineReason.NOT_ALLOWED, "this client is not allowed to send work here");
     } else if (assignment.attempt().number() > 1 && isStillRunning(assignment)) {
-      declineForGood(assignment, "an earlier attempt of the job still runs here");
+      declinePermanently(
+          assignment, "an earlier attempt of the job is still running on this worker");
     } else if (bidder.isWithdrawn(bid.get())) {
-      declineForGood(assignment, "this worker cannot do such jobs at the moment");
+      declinePermanently(assignment, "this worker cannot run this job at the moment");
     } else if (event.payloadSize() > context.maxPayloadSize(assignment.requester())) {
-      declineForGood(assignment, "the disk of this worker has no room for the payload");
+      declinePermanently(assignment, "this worker has too little disk space for the payload");
     } else if (bidder.award(bid.get(), event.waiting())) {
       confirm(accept(event, bid.get()), event);
     } else if (!(event.mayWait() && bidder.isServing(bid.get()) && held.add(event, bid.get()))) {
-      declineForGood(assignment, "every slot is taken");
+      declinePermanently(assignment, "every slot is taken");
       bidder.cameLate(bid.get());
     }
   }
@@ -259,13 +261,19 @@ public final class Worker {
                 each.isRunning() && each.assignment.attempt().job().equals(next.attempt().job()));
   }
 
-  /** The attempt must never start later, because the requester now turns to other workers. */
-  private void declineForGood(Assignment assignment, String detail) {
+  /**
+   * Declines an award and prevents the attempt from starting later, because the requester will now
+   * use another worker.
+   */
+  private void declinePermanently(Assignment assignment, String detail) {
     context.decline(assignment, DeclineReason.NO_CAPACITY, detail);
     context.bids.forbid(assignment);
   }
 
-  /** Continues an attempt that is known here, or delivers its end. Returns false for any other. */
+  /**
+   * Reattaches to an open attempt, or resends the result or failure of an ended one. Returns false
+   * if the attempt is unknown.
+   */
   private boolean attach(WorkerEvent.AwardReceived award) {
     // A held job has not begun, so its award counts as a new one.
     held.remove(award.assignment());
@@ -284,15 +292,17 @@ public final class Worker {
     if (isEntitled && attach(award)) {
       return;
     }
-    // No token is kept for an award that was declined, so anybody may learn that it never began.
+    // No token is stored for a declined award, so any requester may be told that the attempt never
+    // started.
     boolean isKnown =
         open.containsKey(assignment)
             || held.has(assignment)
             || results.has(assignment)
             || (context.bids.isEnded(assignment) && !context.bids.isForbidden(assignment));
     if (!isKnown && context.bids.find(assignment, context.now()).isPresent()) {
-      // The successor will award the job anew, so the first requester must not begin it any more.
-      declineForGood(assignment, "the attempt had not begun");
+      // The successor will award the job again, so the original requester must no longer be able to
+      // start it.
+      declinePermanently(assignment, "the attempt had not begun");
     } else {
       context.decline(assignment, DeclineReason.NO_BID, "this worker has no such attempt");
     }
@@ -312,7 +322,7 @@ public final class Worker {
     return attempt;
   }
 
-  /** Gives reserved slots to the held jobs that wait for them. */
+  /** Assigns reserved slots to the held jobs that are waiting for them. */
   private void beginHeld() {
     for (var slot = bidder.takeForHeld(); slot != null; slot = bidder.takeForHeld()) {
       begin(held.next(slot));
@@ -320,8 +330,8 @@ public final class Worker {
   }
 
   /**
-   * Payloads overtake each other, so a held job changes places with one whose slot still waits for
-   * its payload.
+   * Stores a held job's payload. Payloads can arrive out of order, so the job swaps places with one
+   * that has a slot but is still waiting for its payload.
    */
   private void heldPayloadReceived(Assignment assignment, Content payload) {
     held.payloadArrived(assignment, payload);
@@ -379,7 +389,7 @@ public final class Worker {
 
   // Handler
 
-  /** Sends the progress, or keeps it for a moment if some was sent just before. */
+  /** Sends the progress, or buffers it briefly if a heartbeat was just sent. */
   private void progressMade(OpenAttempt attempt, Progress progress) {
     attempt.progress = progress;
     if (context.isPast(attempt.nextDeadline())) {
@@ -420,7 +430,7 @@ public final class Worker {
     }
   }
 
-  /** The requester cannot be reached. A running attempt continues. */
+  /** Handles the loss of the requester's connection. A running attempt continues. */
   private void requesterLost(OpenAttempt attempt) {
     attempt.isConnected = false;
     attempt.heard(context.now());
@@ -430,23 +440,23 @@ public final class Worker {
   }
 
   private void handBack(OpenAttempt attempt) {
-    String state = attempt.isRunning() ? "was not done yet" : "had not begun";
+    String state = attempt.isRunning() ? "had not finished" : "had not begun";
     Failure failure =
         Failure.transientFailure(
-            FailureCode.WORKER_STOPPING, "this worker is about to stop, and the job " + state);
+            FailureCode.WORKER_STOPPING, "this worker is shutting down, and the job " + state);
     sendFailure(attempt, failure, Duration.ZERO);
     stop(attempt);
   }
 
-  // End
+  // Ending attempts
 
   /**
-   * Sends a heartbeat or check that is due, or ends the wait for a payload. The runner limits the
-   * time of a handler.
+   * Sends a heartbeat or check that is due, or times out the wait for a payload. The handler's own
+   * timeout is enforced by the runner.
    */
   private void timeUp(OpenAttempt attempt) {
     if (!attempt.isRunning()) {
-      failBeforeStart(attempt, "the payload did not come within the lease");
+      failBeforeStart(attempt, "the payload did not arrive before the lease expired");
 
     } else if (attempt.isConnected) {
       sendHeartbeat(attempt);
@@ -457,8 +467,8 @@ public final class Worker {
   }
 
   /**
-   * Gives up a confirmed award, which can no longer be declined. The requester counts no start, so
-   * a late copy of the award must not start it.
+   * Fails an attempt whose award was confirmed and can no longer be declined. The requester does
+   * not count it as started, so a late duplicate of the award must not start it.
    */
   private void failBeforeStart(OpenAttempt attempt, String detail) {
     sendFailure(attempt, Failure.transientFailure(FailureCode.WORK_FAILED, detail), Duration.ZERO);
@@ -472,7 +482,10 @@ public final class Worker {
     }
   }
 
-  /** Ends an attempt for good. Its slot is not kept, since no message would tell the requester. */
+  /**
+   * Ends an attempt permanently. Its slot is not reserved for the next job, since no message would
+   * notify the requester of that.
+   */
   private void stop(OpenAttempt attempt) {
     if (!attempt.isRunning()) {
       remove(attempt);
@@ -488,7 +501,7 @@ public final class Worker {
 
   /**
    * Frees the attempt's slot, and returns how long it stays reserved for the requester's next job.
-   * That is zero, too, if a held job takes it.
+   * Returns zero if the slot is not reserved, or if a held job takes it.
    */
   private Duration free(OpenAttempt attempt) {
     Demand demand = remove(attempt);

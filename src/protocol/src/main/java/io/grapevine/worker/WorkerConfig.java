@@ -12,19 +12,19 @@ import org.jspecify.annotations.Nullable;
 /**
  * Settings of a worker.
  *
- * @param processors how many jobs that compute can run at once
- * @param sharedSlots the number of slots shared by all types without a concurrency; 0 gives them
- *     adaptive limits
- * @param concurrency the number of attempts at once for each work type, or 0; the worker does no
- *     other types
+ * @param processors the number of CPU-bound jobs that can run concurrently
+ * @param sharedSlots the number of slots shared by all types without a fixed concurrency limit; 0
+ *     for adaptive limits
+ * @param concurrency the concurrency limit of each supported work type, or 0 if the type has no
+ *     fixed limit
  * @param reservation how long a slot is reserved for a requester that does not use it
  * @param maxPayloadSize the largest payload, in bytes
- * @param resultRetention how long a result is kept that is not acknowledged
+ * @param resultRetention how long an unacknowledged result is retained
  * @param maxResults the maximum number of unacknowledged results; the oldest is removed first
  * @param allowedRequesters the only peers and clients that may send work; empty for all
  * @param attributes the attributes that clients can require
- * @param maxResultsDisk the maximum number of bytes of such results on disk, without their files;
- *     the oldest are removed first
+ * @param maxResultsDisk the maximum total size in bytes of unacknowledged results on disk,
+ *     excluding their files; the oldest are removed first
  */
 public record WorkerConfig(
     int processors,
@@ -43,13 +43,16 @@ public record WorkerConfig(
     allowedRequesters = Set.copyOf(allowedRequesters);
   }
 
-  /** Whether any client of this peer may send work. Offers name no client. */
+  /** Whether any client of the given requester may send work. Offers do not identify the client. */
   boolean allowsRequester(PeerId requester) {
     return allowedRequesters.isEmpty()
         || allowedRequesters.stream().anyMatch(allowed -> allowed.peer().equals(requester));
   }
 
-  /** Whether this client may send work; the submitter is absent if the award names none. */
+  /**
+   * Whether the given client may send work. {@code submitter} is null if the award does not
+   * identify the client.
+   */
   public boolean allows(PeerId requester, @Nullable String submitter) {
     return allowedRequesters.isEmpty()
         || allowedRequesters.contains(new AllowedRequester(requester, null))

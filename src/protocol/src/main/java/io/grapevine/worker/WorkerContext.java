@@ -8,8 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The data that the parts of a worker share: its settings, its capacity, its bids, and the time and
- * the effects of the current event.
+ * The data that the parts of a worker share: its settings, its capacity, its bids, and the current
+ * event's time and effects.
  */
 final class WorkerContext {
   final PeerId self;
@@ -20,10 +20,10 @@ final class WorkerContext {
   /** Whether the worker accepts no new work. */
   boolean isDraining;
 
-  /** The bytes that the disk had room for when it was last measured. */
-  long room = Long.MAX_VALUE;
+  /** The available disk space in bytes, as last measured. */
+  long freeDiskBytes = Long.MAX_VALUE;
 
-  /** The bytes of the large payloads of attempts that have a slot or are held. */
+  /** The total size in bytes of the large payloads of all attempts that have a slot or are held. */
   long payloadBytes;
 
   private Instant now = Instant.MIN;
@@ -42,12 +42,13 @@ final class WorkerContext {
   }
 
   /**
-   * The largest payload that the worker takes from a requester now. A large one needs room for
-   * itself, for the handler's copy and for a result of the same size, beside what the other
-   * attempts may still write. The peer's own payloads stay in its store.
+   * Returns the largest payload that the worker currently accepts from a requester. A large payload
+   * needs disk space for itself, for the handler's copy and for a result of the same size, in
+   * addition to what other attempts may still write. Payloads from this peer's own requester need
+   * none, because they stay in its store.
    */
   long maxPayloadSize(PeerId requester) {
-    long fitting = requester.equals(self) ? Long.MAX_VALUE : room / 3 - payloadBytes;
+    long fitting = requester.equals(self) ? Long.MAX_VALUE : freeDiskBytes / 3 - payloadBytes;
     return Math.min(config.maxPayloadSize(), Math.max(Bytes.MAX_PIECE, fitting));
   }
 

@@ -14,7 +14,9 @@ import java.time.Duration;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** An action that a {@link Worker} asks its driver to carry out, in this order. */
+/**
+ * An action that a {@link Worker} asks its driver to perform. Effects must be performed in order.
+ */
 public sealed interface WorkerEffect {
 
   /** A message to a requester, which may be this peer. */
@@ -31,15 +33,15 @@ public sealed interface WorkerEffect {
    */
   record ConfirmAward(Assignment assignment, boolean needsPayload) implements ToRequester {}
 
-  /** Decline an award, and end its channel. */
+  /** Decline an award, and close its channel. */
   record DeclineAward(Assignment assignment, DeclineReason reason, String detail)
       implements ToRequester {}
 
   /**
    * Start the handler.
    *
-   * @param limit the longest run time; the handler is interrupted then
-   * @param submitter the client that submitted the job, or null if the requester names none
+   * @param limit the maximum run time, after which the handler is interrupted
+   * @param submitter the client that submitted the job, or null if the award does not identify one
    * @param number the number of the attempt, as the handler sees it
    */
   record StartRun(
@@ -61,10 +63,13 @@ public sealed interface WorkerEffect {
    */
   record CheckAttempt(Assignment assignment) implements ToRequester {}
 
-  /** Say that this worker drains, so that it costs the job no attempt if it is killed. */
+  /**
+   * Announce that this worker is draining. If the worker is then killed, the attempt does not count
+   * against the job's attempt limit.
+   */
   record AnnounceStop(Assignment assignment) implements ToRequester {}
 
-  /** Renew the lease, with the latest progress if the requester does not know it. */
+  /** Renew the lease, including the latest progress if it has not been sent yet. */
   record SendHeartbeat(Assignment assignment, @Nullable Progress progress) implements ToRequester {}
 
   /**
@@ -84,7 +89,7 @@ public sealed interface WorkerEffect {
   record SendFailure(Assignment assignment, Failure failure, boolean started, Duration slotFor)
       implements ToRequester {}
 
-  /** An effect on the results that are stored on disk; carried out one after the other. */
+  /** An effect on the results stored on disk. These effects are performed sequentially. */
   sealed interface StorageEffect extends WorkerEffect {}
 
   /**
@@ -102,6 +107,6 @@ public sealed interface WorkerEffect {
   /** Delete a result. */
   record DeleteResult(Assignment assignment) implements StorageEffect {}
 
-  /** Report to meters and logs. */
+  /** Record a report in the meters and logs. */
   record Report(WorkerReport report) implements WorkerEffect {}
 }

@@ -15,13 +15,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An event for a {@link Worker}. The identity of a requester is proven by the stream or by the
+ * An event for a {@link Worker}. The requester has already been authenticated by its stream or its
  * signature.
  */
 public sealed interface WorkerEvent {
 
   /**
-   * A requester asks for slots.
+   * A requester has sent an offer to request slots.
    *
    * @param cpu the share of the processors in use, 0 to 1
    * @param memory the share of the memory in use, 0 to 1
@@ -30,12 +30,13 @@ public sealed interface WorkerEvent {
       implements WorkerEvent {}
 
   /**
-   * A requester presents an award.
+   * A requester has awarded a job to this worker, or resent an award.
    *
-   * @param waiting the number of jobs that wait at the requester for further slots of this kind
+   * @param waiting the number of further jobs of the same kind that are waiting at the requester
    * @param timeLeft the time left for the handler, from its start
-   * @param lease how long the requester waits for a sign of life
-   * @param submitter the name of the client, for which the requester vouches; null if it names none
+   * @param lease how long the requester waits for a heartbeat
+   * @param submitter the name of the client, as reported by the requester; null if the award does
+   *     not identify one
    * @param mayWait whether the worker may hold the job until a slot is free
    * @param number the number of the attempt, as its handler sees it
    */
@@ -54,20 +55,21 @@ public sealed interface WorkerEvent {
       implements WorkerEvent {}
 
   /**
-   * A requester presents an award that another one has made, whose job it has taken over. It may
-   * continue the attempt, but never begin it.
+   * A requester that has taken over a job has resent the award that its predecessor made. The new
+   * requester may continue the attempt, but never start it.
    *
-   * @param isEntitled whether it has shown the award's token, as {@link AttemptHolders} decides
+   * @param isEntitled whether the requester presented the correct award token; see {@link
+   *     AttemptHolders}
    */
   record SuccessorArrived(AwardReceived award, boolean isEntitled) implements WorkerEvent {}
 
-  /** Part of the payload of a confirmed award has come. */
+  /** Part of the payload of a confirmed award has arrived. */
   record PayloadArriving(Assignment assignment) implements WorkerEvent {}
 
   /** The payload of a confirmed award; its digest is not checked yet. */
   record PayloadReceived(Assignment assignment, Content payload) implements WorkerEvent {}
 
-  /** The handler reports its progress. */
+  /** The handler has reported progress. */
   record ProgressMade(Assignment assignment, Progress progress) implements WorkerEvent {}
 
   /** The handler returned a result. */
@@ -76,13 +78,13 @@ public sealed interface WorkerEvent {
   /** The handler failed, or was stopped. */
   record RunFailed(Assignment assignment, Failure failure) implements WorkerEvent {}
 
-  /** The requester cancels the attempt. */
+  /** The requester has cancelled the attempt. */
   record CancelReceived(Assignment assignment) implements WorkerEvent {}
 
   /** The work stream broke. The attempt continues, and its result is kept. */
   record RequesterLost(Assignment assignment) implements WorkerEvent {}
 
-  /** The requester has the result. */
+  /** The requester has acknowledged the result. */
   record ResultAcknowledged(Assignment assignment) implements WorkerEvent {}
 
   /** Run times of this worker's latest jobs of a type, the oldest first. */
@@ -104,20 +106,23 @@ public sealed interface WorkerEvent {
   record ResultUnreadable(Assignment assignment) implements WorkerEvent {}
 
   /**
-   * These work types have become unavailable. The worker frees the slots that it holds for
-   * requesters, and declines their awards until it has bid again.
+   * These work types have become unavailable. The worker frees the slots that it has reserved for
+   * them, and declines awards of these types until it has bid again.
    */
   record BidsWithdrawn(Set<WorkType> types) implements WorkerEvent {}
 
-  /** The disk has room for so many more bytes of payloads and results. */
-  record RoomMeasured(long bytes) implements WorkerEvent {}
+  /** The disk space available for payloads and results was measured, in bytes. */
+  record DiskSpaceMeasured(long bytes) implements WorkerEvent {}
 
   /** The worker accepts no new work from now on. */
   record DrainRequested() implements WorkerEvent {}
 
-  /** The worker stops: it gives all attempts back at once. */
+  /** The worker must stop now, and return all attempts to their requesters immediately. */
   record StopRequested() implements WorkerEvent {}
 
-  /** The instant of {@code nextDeadline} has come. An event that comes too early is harmless. */
+  /**
+   * The time returned by {@link Worker#nextDeadline} has been reached. Sending this event early is
+   * harmless.
+   */
   record DeadlineReached() implements WorkerEvent {}
 }

@@ -19,9 +19,9 @@ public sealed interface WorkerReport {
 
   /** Why a worker does not answer an offer. */
   enum SkipReason {
-    /** The worker is not in the sample, or the offer is for others. */
+    /** The worker is not in the sample, or the offer is restricted to other workers. */
     NOT_SAMPLED,
-    /** The requester sends too many offers. */
+    /** The requester is sending too many offers. */
     TOO_OFTEN
   }
 

@@ -3,12 +3,12 @@
  * the time go in, {@link io.grapevine.worker.WorkerEffect} comes out.
  *
  * <ul>
- *   <li>{@link io.grapevine.worker.Worker} handles the events, and runs what was awarded.
+ *   <li>{@link io.grapevine.worker.Worker} handles the events, and runs awarded jobs.
  *   <li>{@link io.grapevine.worker.Bidder} answers offers and reserves slots.
- *   <li>{@link io.grapevine.worker.UnacknowledgedResults} keeps results until their requesters have
- *       them.
- *   <li>{@link io.grapevine.worker.Capacity} counts the slots that all of them use, and {@link
- *       io.grapevine.worker.AdaptiveLimit} finds how many there should be.
+ *   <li>{@link io.grapevine.worker.UnacknowledgedResults} retains results until their requesters
+ *       acknowledge them.
+ *   <li>{@link io.grapevine.worker.Capacity} counts the slots in use, and {@link
+ *       io.grapevine.worker.AdaptiveLimit} determines the number of slots.
  * </ul>
  */
 @NullMarked

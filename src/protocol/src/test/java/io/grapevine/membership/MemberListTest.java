@@ -173,7 +173,7 @@ class MemberListTest {
 
     assertThat(full.statements()).hasSize(list.statements().size() + 8);
     assertThatThrownBy(() -> full.admit(SENIOR, NEWCOMER, Rights.FULL, nonce()))
-        .hasMessageContaining("no room");
+        .hasMessageContaining("reached its limit");
     assertThat(full.remove(SENIOR, NEWCOMER, nonce()).isRemoved(NEWCOMER)).isTrue();
     assertThat(full.remove(JUNIOR, NEWCOMER, nonce()).isRemoved(NEWCOMER)).isTrue();
   }
@@ -187,7 +187,7 @@ class MemberListTest {
     MemberList full = growing;
 
     assertThatThrownBy(() -> full.appoint(FIRST, MEMBER.peerId(), nonce()))
-        .hasMessageContaining("no room");
+        .hasMessageContaining("reached its limit");
   }
 
   @Test

@@ -40,26 +40,26 @@ class CreditTest {
   @Test
   void workerHoldsAsManyJobsAsItFinishesDuringTwoAwards() {
     Credit credit = credit(Duration.ofMillis(1), 0, 0);
-    assertThat(credit.room(2, 0)).isEqualTo(20);
-    assertThat(credit.room(22, 0)).isZero();
-    assertThat(credit.room(0, 0)).as("no slot would become free").isZero();
-    assertThat(credit(Duration.ZERO, 0, 0).room(2, 0)).isEqualTo(Bid.MAX_HELD);
+    assertThat(credit.remaining(2, 0)).isEqualTo(20);
+    assertThat(credit.remaining(22, 0)).isZero();
+    assertThat(credit.remaining(0, 0)).as("no slot would become free").isZero();
+    assertThat(credit(Duration.ZERO, 0, 0).remaining(2, 0)).isEqualTo(Bid.MAX_HELD);
   }
 
   @Test
   void gapIncludesTheTransferOfAPayloadByItsSize() {
     Credit credit = credit(SECOND, MEGABYTE, 0.9);
-    assertThat(credit.room(2, 0)).isZero();
-    assertThat(credit.room(2, MEGABYTE)).isEqualTo(2);
-    assertThat(credit.room(2, 2 * MEGABYTE)).isEqualTo(4);
-    assertThat(credit.room(2, 100 * MEGABYTE)).as("the link is the limit").isEqualTo(5);
+    assertThat(credit.remaining(2, 0)).isZero();
+    assertThat(credit.remaining(2, MEGABYTE)).isEqualTo(2);
+    assertThat(credit.remaining(2, 2 * MEGABYTE)).isEqualTo(4);
+    assertThat(credit.remaining(2, 100 * MEGABYTE)).as("the link is the limit").isEqualTo(5);
   }
 
   @Test
   void heldPayloadsKeepToABudgetOfBytes() {
     Credit credit = credit(SECOND, MEGABYTE, 0.9);
-    assertThat(credit.room(2, 1_000 * MEGABYTE)).isEqualTo(2);
-    assertThat(credit.room(2, 3_000 * MEGABYTE)).isZero();
+    assertThat(credit.remaining(2, 1_000 * MEGABYTE)).isEqualTo(2);
+    assertThat(credit.remaining(2, 3_000 * MEGABYTE)).isZero();
   }
 
   @Test
@@ -72,10 +72,10 @@ class CreditTest {
 
   @Test
   void unknownOrNegligibleGapLeavesNoRoom() {
-    assertThat(new Credit().room(1, 0)).isZero();
-    assertThat(credit(Duration.ofMillis(160), 0, 0).room(2, 0)).isOne();
-    assertThat(credit(Duration.ofMillis(170), 0, 0).room(2, 0)).isZero();
-    assertThat(credit(Duration.ofHours(1), MEGABYTE, 4).room(2, MEGABYTE)).isZero();
+    assertThat(new Credit().remaining(1, 0)).isZero();
+    assertThat(credit(Duration.ofMillis(160), 0, 0).remaining(2, 0)).isOne();
+    assertThat(credit(Duration.ofMillis(170), 0, 0).remaining(2, 0)).isZero();
+    assertThat(credit(Duration.ofHours(1), MEGABYTE, 4).remaining(2, MEGABYTE)).isZero();
   }
 
   @Test
@@ -83,7 +83,7 @@ class CreditTest {
     Credit credit = credit(SHORT, 0, 0);
     credit.stop();
     for (int room : List.of(0, 4, 8)) {
-      assertThat(credit.room(2, 0)).isEqualTo(room);
+      assertThat(credit.remaining(2, 0)).isEqualTo(room);
       credit.succeeded(SLOT, new Usage(SHORT, 0, 0), 0, false);
     }
   }
@@ -93,9 +93,9 @@ class CreditTest {
     Credit credit = credit(SHORT, 0, 0);
     credit.succeeded(SLOT, new Usage(SHORT, 0, 10), 0, false);
     credit.succeeded(SLOT, new Usage(SECOND, 0, 10), 0, false);
-    assertThat(credit.room(2, 0)).isZero();
+    assertThat(credit.remaining(2, 0)).isZero();
     credit.succeeded(SLOT, new Usage(SHORT, 0, 10), 0, false);
-    assertThat(credit.room(2, 0)).isPositive();
+    assertThat(credit.remaining(2, 0)).isPositive();
   }
 
   /** The credit of a worker with two slots, whose awards take 5 ms. */

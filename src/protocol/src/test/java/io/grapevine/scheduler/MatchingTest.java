@@ -214,7 +214,7 @@ class MatchingTest {
     worker(1, 1, Duration.ofMillis(1));
     tried.add(1);
     assertThat(choose(1, now)).isEmpty();
-    assertThat(matching.lookAgainAt()).isEqualTo(now.plusMillis(250));
+    assertThat(matching.recheckAt()).isEqualTo(now.plusMillis(250));
   }
 
   private void fail(int worker, int times) {
@@ -234,7 +234,7 @@ class MatchingTest {
     worker(2, 2, null);
     award(2);
     assertThat(choose(1)).isEmpty();
-    now = matching.lookAgainAt();
+    now = matching.recheckAt();
     assertThat(now).isEqualTo(START.plusMillis(250));
     assertThat(choose(1)).as("the bid did not come").contains(2);
   }
@@ -248,7 +248,7 @@ class MatchingTest {
     worker(2, 3, null);
     award(2);
     assertThat(choose(1)).isEmpty();
-    now = matching.lookAgainAt();
+    now = matching.recheckAt();
     worker(3, 1, null);
     award(3);
     assertThat(choose(99)).contains(2);
@@ -282,7 +282,7 @@ class MatchingTest {
     award(1);
     worker(2, 1, Duration.ofSeconds(10));
     assertThat(choose(18)).as("two slots finish 18 jobs in 10 s").isEmpty();
-    assertThat(matching.lookAgainAt()).isBetween(now.plusMillis(10), now.plusSeconds(1));
+    assertThat(matching.recheckAt()).isBetween(now.plusMillis(10), now.plusSeconds(1));
     assertThat(choose(19)).contains(2);
   }
 
@@ -303,7 +303,7 @@ class MatchingTest {
     assertThat(choose(2, askedAt)).as("the first one leaves at once").contains(1);
     award(1);
     assertThat(choose(1, askedAt)).isEmpty();
-    assertThat(matching.lookAgainAt()).isEqualTo(askedAt.plusMillis(20));
+    assertThat(matching.recheckAt()).isEqualTo(askedAt.plusMillis(20));
     assertThat(choose(1, ALL_ANSWERED)).contains(1);
     now = askedAt.plusMillis(20);
     assertThat(choose(1, askedAt)).as("the others do not answer").contains(1);
@@ -313,7 +313,7 @@ class MatchingTest {
   void longJobWaitsForTheAnswersToAnOpenOffer() {
     worker(1, 2, Duration.ofSeconds(10));
     assertThat(choose(1, now)).isEmpty();
-    assertThat(matching.lookAgainAt()).isEqualTo(now.plusMillis(200));
+    assertThat(matching.recheckAt()).isEqualTo(now.plusMillis(200));
   }
 
   // Fixture

@@ -59,7 +59,7 @@ class ReconnectTest {
   void workerThatIsHeardOnOtherAttemptsMayBeSilentForFourLeases() {
     JobFixture fixture = JobFixture.running();
     while (!fixture.wantsSlot()) {
-      fixture.registry.worker(JobSamples.peer(1)).works(fixture.now.plusSeconds(1));
+      fixture.registry.worker(JobSamples.peer(1)).recordActivity(fixture.now.plusSeconds(1));
       fixture.whenDue();
     }
 

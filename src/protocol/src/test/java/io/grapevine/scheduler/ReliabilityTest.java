@@ -19,16 +19,16 @@ class ReliabilityTest {
   @CsvSource({"0, 3", "0.2, 6", "0.5, 14"})
   void outlierNeedsMoreFailuresBesideAWorkerThatFailsToo(double otherRate, int failures) {
     fail(failures - 1);
-    assertThat(reliability.isOutlierBeside(otherRate)).isFalse();
+    assertThat(reliability.isOutlierComparedTo(otherRate)).isFalse();
     fail(1);
-    assertThat(reliability.isOutlierBeside(otherRate)).isTrue();
+    assertThat(reliability.isOutlierComparedTo(otherRate)).isTrue();
   }
 
   @Test
   void silentWorkerIsAnOutlierAfterOneFailureButNotBesideAnEqualOne() {
     reliability.failed(job(1), AttemptEnd.HEARTBEATS_MISSED, "", now);
-    assertThat(reliability.isOutlierBeside(0)).isTrue();
-    assertThat(reliability.isOutlierBeside(reliability.failureRate())).isFalse();
+    assertThat(reliability.isOutlierComparedTo(0)).isTrue();
+    assertThat(reliability.isOutlierComparedTo(reliability.failureRate())).isFalse();
   }
 
   @ParameterizedTest
@@ -63,7 +63,7 @@ class ReliabilityTest {
     reliability.beginTrial(now);
     reliability.succeeded();
 
-    assertThat(reliability.isOutlierBeside(0)).isFalse();
+    assertThat(reliability.isOutlierComparedTo(0)).isFalse();
     assertThat(reliability.failureRate()).isLessThan(rate);
     fail(3);
     assertThat(reliability.nextTrialAt()).isEqualTo(now.plusSeconds(1));

@@ -79,7 +79,7 @@ class RetryTest {
     assertThat(failure.code()).isEqualTo(FailureCode.ATTEMPTS_EXHAUSTED);
     assertThat(failure.retryable()).isTrue();
     assertThat(failure.detail())
-        .startsWith("may not fetch it\nThe next retry may begin in ")
+        .startsWith("may not fetch it\nThe next retry cannot start for another ")
         .contains("longer timeout");
   }
 

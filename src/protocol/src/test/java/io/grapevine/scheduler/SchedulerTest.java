@@ -372,7 +372,7 @@ class SchedulerTest {
     fixture.worker(2, 1, SECOND);
     Duration longerThanTheLease = SECOND.multipliedBy(6);
     fixture.now = fixture.now.plus(longerThanTheLease);
-    fixture.handle(new SchedulerEvent.StoodStill(longerThanTheLease));
+    fixture.handle(new SchedulerEvent.ProcessStalled(longerThanTheLease));
     fixture.handle(new SchedulerEvent.DeadlineReached());
     fixture.run(LONG_RUN);
     assertThat(fixture.awards).containsExactly("1 at 1");

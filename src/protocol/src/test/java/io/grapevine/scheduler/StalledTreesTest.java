@@ -38,7 +38,7 @@ class StalledTreesTest {
     }
     fixture.run(Duration.ofSeconds(1));
     lacksRoom(1);
-    fixture.run(StalledTrees.PATIENCE);
+    fixture.run(StalledTrees.STALL_TIMEOUT);
   }
 
   @Test
@@ -69,7 +69,7 @@ class StalledTreesTest {
 
     lacksRoom(1);
     assertThat(fixture.outcome(1)).isEmpty();
-    fixture.run(StalledTrees.PATIENCE);
+    fixture.run(StalledTrees.STALL_TIMEOUT);
     lacksRoom(1);
     assertThat(fixture.outcome(1)).isPresent();
   }
@@ -85,8 +85,8 @@ class StalledTreesTest {
 
   @Test
   void treeOfTheOwnWorkerFailsAfterTenMinutesToo() {
-    assertThat(dropOwnResultsFor(StalledTrees.PATIENCE).outcome(1)).isEmpty();
-    assertThat(dropOwnResultsFor(StalledTrees.PATIENCE.plusMinutes(2)).outcome(1))
+    assertThat(dropOwnResultsFor(StalledTrees.STALL_TIMEOUT).outcome(1)).isEmpty();
+    assertThat(dropOwnResultsFor(StalledTrees.STALL_TIMEOUT.plusMinutes(2)).outcome(1))
         .get()
         .returns(JobStatus.FAILED, Outcome::status)
         .asString()

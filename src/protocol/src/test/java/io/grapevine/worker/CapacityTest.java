@@ -18,29 +18,29 @@ class CapacityTest {
   void typesWithFixedLimitsDoNotShareSlots() {
     Capacity capacity = new Capacity(PROCESSORS, 0, Map.of(ECHO, 3, SCRAPE, 1));
     take(capacity, SCRAPE, 1);
-    assertThat(capacity.room(SCRAPE)).isZero();
-    assertThat(capacity.room(ECHO)).isEqualTo(3);
+    assertThat(capacity.freeSlots(SCRAPE)).isZero();
+    assertThat(capacity.freeSlots(ECHO)).isEqualTo(3);
     assertThat(capacity.areShared(ECHO, SCRAPE)).isFalse();
     assertThatIllegalStateException().isThrownBy(() -> capacity.take(SCRAPE));
     capacity.free(SCRAPE);
-    assertThat(capacity.room(SCRAPE)).isEqualTo(1);
+    assertThat(capacity.freeSlots(SCRAPE)).isEqualTo(1);
   }
 
   @Test
   void typesWithFoundLimitsShareTheMachine() {
     Capacity capacity = new Capacity(PROCESSORS, 0, Map.of(ECHO, 0, SCRAPE, 0));
-    assertThat(capacity.room(ECHO)).isEqualTo(PROCESSORS);
+    assertThat(capacity.freeSlots(ECHO)).isEqualTo(PROCESSORS);
     take(capacity, ECHO, 3);
-    assertThat(capacity.room(SCRAPE)).isEqualTo(1);
+    assertThat(capacity.freeSlots(SCRAPE)).isEqualTo(1);
     take(capacity, SCRAPE, 1);
-    assertThat(capacity.room(ECHO)).isZero();
+    assertThat(capacity.freeSlots(ECHO)).isZero();
   }
 
   @Test
   void typeWithAFixedLimitLeavesTheMachineToOthers() {
     Capacity capacity = new Capacity(PROCESSORS, 0, Map.of(ECHO, 0, SCRAPE, 9));
     take(capacity, SCRAPE, 9);
-    assertThat(capacity.room(ECHO)).isEqualTo(PROCESSORS);
+    assertThat(capacity.freeSlots(ECHO)).isEqualTo(PROCESSORS);
   }
 
   @Test
@@ -48,7 +48,7 @@ class CapacityTest {
     Capacity capacity = new Capacity(PROCESSORS, 0, Map.of(ECHO, 0, SCRAPE, 0));
     Instant now = START;
     while (capacity.limit(SCRAPE) < 4 * PROCESSORS) {
-      take(capacity, SCRAPE, capacity.room(SCRAPE));
+      take(capacity, SCRAPE, capacity.freeSlots(SCRAPE));
       Instant startedAt = now;
       now = now.plusSeconds(1);
       for (int left = capacity.used(SCRAPE); left > 0; left--) {
@@ -64,7 +64,7 @@ class CapacityTest {
     while (capacity.used(SCRAPE) > PROCESSORS) {
       capacity.free(SCRAPE);
     }
-    assertThat(capacity.room(ECHO)).as("a quarter is in use").isEqualTo(3);
+    assertThat(capacity.freeSlots(ECHO)).as("a quarter is in use").isEqualTo(3);
   }
 
   @Test
@@ -76,7 +76,7 @@ class CapacityTest {
   @Test
   void unknownTypeHasNoSlots() {
     Capacity capacity = new Capacity(PROCESSORS, 0, Map.of(ECHO, 0));
-    assertThat(capacity.room(new WorkType("other"))).isZero();
+    assertThat(capacity.freeSlots(new WorkType("other"))).isZero();
   }
 
   @Test
@@ -84,10 +84,10 @@ class CapacityTest {
     WorkType own = new WorkType("own");
     Capacity capacity = new Capacity(PROCESSORS, 7, Map.of(ECHO, 0, SCRAPE, 0, own, 2));
     take(capacity, ECHO, 5);
-    assertThat(capacity.room(SCRAPE)).isEqualTo(2);
+    assertThat(capacity.freeSlots(SCRAPE)).isEqualTo(2);
     take(capacity, SCRAPE, 2);
-    assertThat(capacity.room(ECHO)).isZero();
-    assertThat(capacity.room(own)).isEqualTo(2);
+    assertThat(capacity.freeSlots(ECHO)).isZero();
+    assertThat(capacity.freeSlots(own)).isEqualTo(2);
   }
 
   private static void take(Capacity capacity, WorkType type, int slots) {

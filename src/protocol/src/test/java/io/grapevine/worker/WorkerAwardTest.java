@@ -336,7 +336,7 @@ class WorkerAwardTest {
   void payloadLimitOfBidsAndAwardsFollowsTheRoomOnTheDisk() {
     WorkerFixture fixture =
         new WorkerFixture(WorkerFixture.settings(3).maxPayloadSize(1 << 30).config());
-    fixture.send(new WorkerEvent.RoomMeasured(150 << 20));
+    fixture.send(new WorkerEvent.DiskSpaceMeasured(150 << 20));
     assertThat(fixture.offer(3).bid().maxPayloadSize()).isEqualTo(50 << 20);
 
     assertThat(fixture.hold(1, 30 << 20, TIME_LEFT).lines()).contains("confirm #1");
@@ -344,7 +344,7 @@ class WorkerAwardTest {
     assertThat(fixture.award(3).lines()).as("a small payload").contains("confirm #3");
     assertThat(fixture.cancelled(1).offer(1).bid().maxPayloadSize()).isEqualTo(50 << 20);
 
-    fixture.send(new WorkerEvent.RoomMeasured(1L << 40));
+    fixture.send(new WorkerEvent.DiskSpaceMeasured(1L << 40));
     assertThat(fixture.offer(1).bid().maxPayloadSize()).isEqualTo(1 << 30);
   }
 }

@@ -1,7 +1,5 @@
 package io.grapevine.scraper;
 
-import io.grapevine.scraper.worker.WebScrapeHandler;
-import io.grapevine.scraper.worker.WebScrapeProperties;
 import io.grapevine.starter.Peer;
 import io.grapevine.starter.PeerAutoConfiguration;
 import io.grapevine.starter.settings.LocalMachine;
@@ -19,7 +17,10 @@ import org.springframework.context.annotation.Bean;
 @ConditionalOnBean(Peer.class)
 @EnableConfigurationProperties({ScraperProperties.class, WebScrapeProperties.class})
 public class ScraperAutoConfiguration {
-  /** The peer needs its handlers, so the handler asks for its peer only when it runs. */
+  /**
+   * The handler looks up the peer lazily to avoid a circular dependency, since the peer depends on
+   * its handlers.
+   */
   @Bean
   WebScrapeHandler grapevineWebScrapeHandler(
       ScraperProperties scraper, WebScrapeProperties properties, ObjectProvider<Peer> peer)

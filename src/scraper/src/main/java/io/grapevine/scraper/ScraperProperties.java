@@ -4,10 +4,10 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * The switch of the work type {@code web-scrape}.
+ * Enables or disables the work type {@code web-scrape}.
  *
- * @param enabled whether the worker of this machine fetches web pages for the network; a requester
- *     accepts such jobs in any case
+ * @param enabled whether this machine's worker fetches web pages for the network; a requester
+ *     accepts such jobs regardless of this setting
  */
 @ConfigurationProperties("grapevine.scraper")
 public record ScraperProperties(@DefaultValue("false") boolean enabled) {}

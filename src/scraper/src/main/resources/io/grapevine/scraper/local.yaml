@@ -1,7 +1,7 @@
-# What this module adds to the profile "local".
+# Settings that this module adds to the "local" profile.
 grapevine:
   scraper:
     enabled: true
   web-scrape:
-    # The pages of this peer itself, and nothing else that listens on this machine.
+    # Allow this peer's own pages, but no other port on this machine.
     allowed-networks: 127.0.0.1/32:${server.port}

@@ -36,20 +36,20 @@ import org.slf4j.LoggerFactory;
 /**
  * Delivers the callbacks of finished jobs, each at least once.
  *
- * <p>The store writes a callback in the same transaction as the outcome of its job, so there is no
- * moment at which a job has ended and its callback could be forgotten. All state is in the store,
- * and this class only remembers which requests are under way.
+ * <p>The store writes a callback in the same transaction as its job's outcome, so a callback cannot
+ * be lost. All persistent state is in the store; this class only tracks the requests in flight.
  *
  * <p>Before a request is sent, it is <em>claimed</em>: its attempt is counted, and the next attempt
  * is scheduled for 30 seconds later, like the visibility timeout of a message queue. The result of
  * the request then replaces that schedule. For example, a peer claims a callback at 12:00:00, the
  * receiver accepts it, and the peer is killed before it records that. At 12:00:30 the callback is
  * due again, and the restarted peer, or another one on the same database, sends it with the same
- * {@code webhook-id}. So a crash needs no recovery code, and costs a duplicate at worst.
+ * {@code webhook-id}. So a crash needs no recovery code, and causes a duplicate at worst.
  *
- * <p>Each request has a virtual thread, and bulkheads keep a receiver that hangs from delaying the
- * others: one receiver and one client can each have only a part of all requests. The query for the
- * next callbacks skips those whose part is full, so their backlog is not in the way either.
+ * <p>Each request runs on a virtual thread. Concurrency limits per receiver and per client
+ * (bulkheads) prevent a hung receiver from delaying the others. The query for due callbacks skips
+ * receivers and clients that are at their limit, which avoids head-of-line blocking by their
+ * backlog.
  */
 public final class CallbackSender implements CallbackAdmission, AutoCloseable {
   static final int REQUESTS_PER_RECEIVER = 8;
@@ -57,8 +57,8 @@ public final class CallbackSender implements CallbackAdmission, AutoCloseable {
   private static final int MAX_REQUESTS = 512;
 
   /**
-   * A client with this many pending callbacks cannot add more, because each keeps its job in the
-   * store.
+   * Maximum number of pending callbacks per client. Each pending callback prevents its job from
+   * being deleted from the store.
    */
   static final int PENDING_PER_CLIENT = 10_000;
 
@@ -71,7 +71,7 @@ public final class CallbackSender implements CallbackAdmission, AutoCloseable {
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(5);
 
   private static final Duration COUNT_INTERVAL = Duration.ofSeconds(1);
-  private static final Duration CLOSE_LIMIT = Duration.ofSeconds(2);
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration QUOTA_RETRY_AFTER = Duration.ofMinutes(1);
   private static final int CLAIMS_PER_WRITE = 64;
   private static final Logger LOG = LoggerFactory.getLogger(CallbackSender.class);
@@ -83,12 +83,12 @@ public final class CallbackSender implements CallbackAdmission, AutoCloseable {
       Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("grapevine-callback").factory());
   private final PeriodicTask task =
       new PeriodicTask("grapevine-callbacks", POLL_INTERVAL, this::poll);
-  private final Set<Entry> underWay = ConcurrentHashMap.newKeySet();
+  private final Set<Entry> inFlight = ConcurrentHashMap.newKeySet();
   private final Map<State, Long> attemptsByState = new ConcurrentHashMap<>();
   private final AtomicLong minuteOfWarning = new AtomicLong();
   private volatile Map<String, Integer> pendingByClient = Map.of();
 
-  /** When to count the pending callbacks again, by {@link System#nanoTime}. */
+  /** The {@link System#nanoTime} at which the pending callbacks are next counted. */
   private long countAt = System.nanoTime();
 
   /**
@@ -102,7 +102,7 @@ public final class CallbackSender implements CallbackAdmission, AutoCloseable {
     this.clock = clock;
   }
 
-  /** Starts sending, beginning with the callbacks that an earlier process left behind. */
+  /** Starts sending, including callbacks left pending by a previous process. */
   public void start() {
     store.onAdded(task::wake);
     task.start();
@@ -113,14 +113,14 @@ public final class CallbackSender implements CallbackAdmission, AutoCloseable {
     if (pendingByClient.getOrDefault(client, 0) >= PENDING_PER_CLIENT) {
       return Optional.of(
           new Submission.OverQuota(
-              "This client has %s undelivered callbacks. Repair their receiver, or submit without a callback."
+              "This client has %s undelivered callbacks. Fix the receiver, or submit without a callback."
                   .formatted(PENDING_PER_CLIENT),
               QUOTA_RETRY_AFTER));
     }
     try {
       return webhooks
-          .objection(url)
-          // The detail becomes part of a sentence, which gets its own full stop.
+          .validateUrl(url)
+          // Strip the trailing period, because the reason is embedded in another sentence.
           .map(reason -> reason.replaceFirst("\\.$", ""))
           .map(reason -> new Submission.OutOfRange("callback", "cannot be used: " + reason));
     } catch (InterruptedException stopping) {
@@ -129,12 +129,15 @@ public final class CallbackSender implements CallbackAdmission, AutoCloseable {
     }
   }
 
-  /** The number of callbacks that wait for an attempt or are in one, as of a few seconds ago. */
+  /**
+   * Returns the number of undelivered callbacks, including those in flight. The value may be a few
+   * seconds old.
+   */
   public int pending() {
     return pendingByClient.values().stream().mapToInt(Integer::intValue).sum();
   }
 
-  /** The number of attempts of this process that have left their callback in this state. */
+  /** Returns the number of delivery attempts by this process that resulted in the given state. */
   public long attemptsEndingAs(State state) {
     return attemptsByState.getOrDefault(state, 0L);
   }
@@ -148,14 +151,15 @@ public final class CallbackSender implements CallbackAdmission, AutoCloseable {
   }
 
   /**
-   * Begins requests for some of the callbacks that are due.
+   * Starts requests for a batch of due callbacks.
    *
-   * @return the time until there may be more to do, unless a callback is added or a request ends
+   * @return the delay until the next poll; adding a callback or finishing a request triggers it
+   *     earlier
    */
   private Duration sendDue() {
-    List<Entry> busy = new ArrayList<>(underWay);
-    int room = Math.min(MAX_REQUESTS - busy.size(), CLAIMS_PER_WRITE);
-    List<Entry> next = store.pending(fullReceivers(busy), fullClients(busy), room);
+    List<Entry> busy = new ArrayList<>(inFlight);
+    int capacity = Math.min(MAX_REQUESTS - busy.size(), CLAIMS_PER_WRITE);
+    List<Entry> next = store.pending(fullReceivers(busy), fullClients(busy), capacity);
     Instant now = clock.instant();
     List<Entry> attempts = new ArrayList<>();
     for (Entry entry : next) {
@@ -172,7 +176,7 @@ public final class CallbackSender implements CallbackAdmission, AutoCloseable {
           : min(Duration.between(now, dueAt(next.getFirst())), POLL_INTERVAL);
     }
     for (Entry attempt : store.claim(attempts)) {
-      underWay.add(attempt);
+      inFlight.add(attempt);
       threads.execute(() -> send(attempt));
     }
     return Duration.ZERO;
@@ -219,26 +223,29 @@ public final class CallbackSender implements CallbackAdmission, AutoCloseable {
       store.record(attempt.with(status));
       attemptsByState.merge(status.state(), 1L, Long::sum);
       if (status.state() == State.GIVEN_UP) {
-        // The rest of the URL is left out, since it may contain a token.
+        // Log only the receiver, because the full URL may contain a token.
         LOG.warn(
-            "The callback of job {} to {} was given up at attempt {}. {}",
+            "Gave up on the callback of job {} to {} after attempt {}. {}",
             attempt.job(),
             attempt.receiver(),
             status.attempts(),
             status.lastError());
       } else if (status.state() == State.PENDING && isWarningDue()) {
         LOG.warn(
-            "The callback of job {} to {} has failed, and will be repeated. {}",
+            "The callback of job {} to {} failed and will be retried. {}",
             attempt.job(),
             attempt.receiver(),
             status.lastError());
       }
     } catch (StoreAccessException unavailable) {
-      LOG.debug("The callback of job {} has to wait for the store", attempt.job(), unavailable);
+      LOG.debug(
+          "The callback of job {} is delayed because the store is unavailable",
+          attempt.job(),
+          unavailable);
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
     } finally {
-      underWay.remove(attempt);
+      inFlight.remove(attempt);
       task.wake();
     }
   }
@@ -247,35 +254,36 @@ public final class CallbackSender implements CallbackAdmission, AutoCloseable {
     try {
       Optional<Job> job = store.job(attempt.job());
       if (job.isEmpty()) {
-        return new DeliveryResult.Rejected("The job is damaged in the store.");
+        return new DeliveryResult.Rejected("The stored job is corrupt.");
       }
       return webhooks.post(job.get());
     } catch (StoreAccessException unavailable) {
       throw unavailable;
     } catch (RuntimeException defect) {
-      // It counts as a failure, so that it is not tried for ever.
+      // Count it as a failed attempt, so that the callback is not retried forever.
       LOG.error("The callback of job {} could not be sent", attempt.job(), defect);
-      return new DeliveryResult.Failed("The peer could not send the request. Its log says why.");
+      return new DeliveryResult.Failed(
+          "The peer could not send the request. See its log for the cause.");
     }
   }
 
-  /** Gives the requests that are under way two seconds to end. The others are repeated later. */
+  /** Waits up to two seconds for in-flight requests. Unfinished requests are retried later. */
   @Override
   public void close() {
     task.close();
     threads.shutdown();
     awaitThreads();
     threads.shutdownNow();
-    // Wait before closing the client, or a thread would blame the closed connection on the
-    // receiver.
+    // Wait before closing the client. Otherwise a thread would record the closed connection as a
+    // failure of the receiver.
     awaitThreads();
     webhooks.close();
   }
 
   private void awaitThreads() {
     try {
-      var _ = threads.awaitTermination(CLOSE_LIMIT.toNanos(), TimeUnit.NANOSECONDS);
-    } catch (InterruptedException hurried) {
+      var _ = threads.awaitTermination(CLOSE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
+    } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     }
   }

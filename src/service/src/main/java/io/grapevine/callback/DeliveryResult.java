@@ -2,15 +2,18 @@ package io.grapevine.callback;
 
 import java.time.Duration;
 
-/** The result of one attempt to deliver a callback. Errors are sentences for the job's client. */
+/**
+ * The result of one attempt to deliver a callback. Error messages are full sentences and are shown
+ * to the job's client.
+ */
 sealed interface DeliveryResult {
-  /** The receiver has answered with a status of 2xx. */
+  /** The receiver responded with a 2xx status. */
   record Accepted() implements DeliveryResult {}
 
   /**
-   * Another attempt may succeed.
+   * A transient failure; another attempt may succeed.
    *
-   * @param retryAfter the backoff that the receiver has asked for; zero if it has asked for none
+   * @param retryAfter the backoff requested by the receiver, or zero if none
    */
   record Failed(String error, Duration retryAfter) implements DeliveryResult {
     Failed(String error) {
@@ -18,6 +21,6 @@ sealed interface DeliveryResult {
     }
   }
 
-  /** No further attempt makes sense. */
+  /** A permanent failure; the callback is not retried. */
   record Rejected(String error) implements DeliveryResult {}
 }

@@ -8,9 +8,9 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * Exponential backoff for callbacks: the backoffs are 1, 2, 4, 8 … seconds up to four hours, so the
- * 30 attempts span about three days. The limit is a number of attempts and not a time, so a peer
- * that was switched off for a week still has all the attempts that it had left.
+ * Exponential backoff for callbacks: 1, 2, 4, 8 … seconds up to four hours, so the 30 attempts span
+ * about three days. The limit is a number of attempts rather than a deadline, so a peer that was
+ * down for a week still makes its remaining attempts.
  */
 final class RetrySchedule {
   static final int MAX_ATTEMPTS = 30;
@@ -21,7 +21,8 @@ final class RetrySchedule {
   private static final Duration MAX_RETRY_AFTER = Duration.ofDays(1);
 
   /**
-   * A backoff is up to this fraction longer, so that callbacks which failed together spread out.
+   * Maximum fraction by which a backoff is randomly extended, so that callbacks that failed
+   * together are not retried together.
    */
   private static final double JITTER = 0.2;
 
@@ -30,7 +31,7 @@ final class RetrySchedule {
   /**
    * The status after an attempt.
    *
-   * @param attempted the status while the attempt was under way
+   * @param attempted the status during the attempt
    * @param random a number from 0 to 1, for the jitter
    */
   static CallbackStatus after(

@@ -35,21 +35,21 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Posts the signed message that a job has ended. Safe for use by many threads.
+ * Posts the signed webhook that reports a finished job. Thread-safe.
  *
- * <p>A client chooses the URL, so each request could be a server-side request forgery. The name of
- * the receiver is therefore resolved anew for each request, and only addresses that the {@link
+ * <p>The client chooses the URL, so each request could be a server-side request forgery. The
+ * receiver's host name is therefore resolved for each request, and only addresses that the {@link
  * TargetPolicy} allows are dialled, which defeats DNS rebinding. Redirects are not followed, and
- * nothing of the response but its status reaches the client.
+ * the client sees only the response's status code.
  */
 public final class WebhookClient implements AutoCloseable {
-  /** Longest time for one attempt, from the name lookup to the headers of the response. */
+  /** Timeout of one attempt, from the DNS lookup to the response headers. */
   static final Duration TIME_LIMIT = Duration.ofSeconds(15);
 
-  private static final Duration CONNECT_LIMIT = Duration.ofSeconds(5);
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
 
-  /** Longest time that a submission waits for the name server. */
-  private static final Duration CHECK_LIMIT = Duration.ofSeconds(2);
+  /** Timeout of the DNS lookup that validates a callback URL at submission. */
+  private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(2);
 
   private static final int MAX_URL_LENGTH = 2_048;
   private static final int MAX_ERROR_LENGTH = 500;
@@ -61,8 +61,8 @@ public final class WebhookClient implements AutoCloseable {
 
   /**
    * @param tls the TLS context that decides which https servers are trusted
-   * @param secrets a function that gives the signing secret for the name of a client, as {@code
-   *     whsec_} and Base64
+   * @param secrets maps a client name to its signing secret, which is Base64 with the prefix {@code
+   *     whsec_}
    */
   public WebhookClient(
       TargetPolicy policy,
@@ -73,31 +73,33 @@ public final class WebhookClient implements AutoCloseable {
     this.addresses =
         new TargetAddresses(
             policy, resolver, "To allow it, add it to grapevine.callbacks.allowed-networks.");
-    // The sender limits the number of requests.
-    this.http = new BoundedHttpClient(tls, CONNECT_LIMIT, Integer.MAX_VALUE);
+    // No connection limit is needed here, because CallbackSender limits the number of concurrent
+    // requests.
+    this.http = new BoundedHttpClient(tls, CONNECT_TIMEOUT, Integer.MAX_VALUE);
     this.secrets = secrets;
     this.clock = clock;
   }
 
   /**
-   * Why no callback could be sent to this URL; empty if one probably can. A name that cannot be
-   * resolved is accepted, since the receiver may be up by the time the job ends.
+   * Returns the reason why the URL cannot be used for callbacks, or empty if it is acceptable. An
+   * unresolvable host name is accepted, since the receiver may be up by the time the job finishes.
    */
-  Optional<String> objection(String url) throws InterruptedException {
+  Optional<String> validateUrl(String url) throws InterruptedException {
     if (url.length() > MAX_URL_LENGTH) {
       return Optional.of("the URL has more than %s characters".formatted(MAX_URL_LENGTH));
     }
     try {
       HttpUrl target = HttpUrl.parse(url);
       return addresses.refusal(
-          target.host(), target.port(), System.nanoTime() + CHECK_LIMIT.toNanos());
+          target.host(), target.port(), System.nanoTime() + LOOKUP_TIMEOUT.toNanos());
     } catch (WorkFailedException malformed) {
       return Optional.of(String.valueOf(malformed.getMessage()));
     }
   }
 
   /**
-   * Makes one attempt for a finished job that has a callback. Takes {@link #TIME_LIMIT} at most.
+   * Makes one delivery attempt for a finished job that has a callback. Blocks for at most {@link
+   * #TIME_LIMIT}.
    */
   DeliveryResult post(Job job) throws InterruptedException {
     long deadline = System.nanoTime() + TIME_LIMIT.toNanos();
@@ -121,7 +123,9 @@ public final class WebhookClient implements AutoCloseable {
     }
   }
 
-  /** Creates a failure with a truncated message, which may quote a certificate of any length. */
+  /**
+   * Creates a failure. The message is truncated, because it may quote a certificate of any length.
+   */
   private static DeliveryResult failed(String error) {
     return new DeliveryResult.Failed(
         error.substring(0, Math.min(error.length(), MAX_ERROR_LENGTH)));
@@ -129,7 +133,7 @@ public final class WebhookClient implements AutoCloseable {
 
   private HttpUriRequestBase request(HttpUrl url, Job job)
       throws EmptyWebhookSecretException, WebhookSigningException {
-    // A job ends once, so its id identifies the message in all attempts and at all requesters.
+    // A job finishes only once, so its id is a stable message id across attempts and requesters.
     String id = job.id().toString();
     long timestamp = clock.instant().getEpochSecond();
     String body = message(job);
@@ -146,9 +150,8 @@ public final class WebhookClient implements AutoCloseable {
   }
 
   /**
-   * Builds the body, as the schema {@code CallbackMessage} of the OpenAPI contract defines it. The
-   * detail of a failure is left out along with the result, since it may quote the payload or the
-   * output of the job.
+   * Builds the body defined by the OpenAPI schema {@code CallbackMessage}. It omits the result and
+   * the failure detail, which may quote the job's payload or output.
    */
   private static String message(Job job) {
     ObjectNode message = JsonMapper.shared().createObjectNode();
@@ -175,7 +178,7 @@ public final class WebhookClient implements AutoCloseable {
       return new DeliveryResult.Rejected(error);
     }
     if (status / 100 == 3) {
-      return new DeliveryResult.Failed(error + " Callbacks follow no redirect; use the final URL.");
+      return new DeliveryResult.Failed(error + " Redirects are not followed; use the final URL.");
     }
     Optional<Duration> asked =
         Responses.retryAfter(

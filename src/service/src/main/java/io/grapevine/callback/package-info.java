@@ -1,9 +1,9 @@
 /**
- * Notifies clients that their jobs have ended, with webhooks by the <a
+ * Notifies clients of finished jobs, with webhooks that follow the <a
  * href="https://www.standardwebhooks.com">Standard Webhooks</a> specification. {@link
- * io.grapevine.callback.CallbackSender} decides what is sent when, {@link
- * io.grapevine.callback.WebhookClient} makes one request, and {@code RetrySchedule} says what
- * follows from its result.
+ * io.grapevine.callback.CallbackSender} schedules deliveries, {@link
+ * io.grapevine.callback.WebhookClient} sends a single request, and {@code RetrySchedule} decides
+ * whether and when to retry.
  */
 @NullMarked
 package io.grapevine.callback;

@@ -13,7 +13,7 @@ import org.springframework.web.method.support.HandlerMethodArgumentResolver;
 import org.springframework.web.method.support.ModelAndViewContainer;
 import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
 
-/** Lets controllers take arguments of one type; declare it as a bean. */
+/** Resolves controller method arguments of a given type. Declare it as a bean to register it. */
 public record ArgumentResolver<T>(Class<T> type, Reader<T> reader)
     implements HandlerMethodArgumentResolver, WebMvcConfigurer {
   /** Reads the argument from a request. */

@@ -11,8 +11,8 @@ import org.apache.catalina.valves.ValveBase;
 import org.apache.coyote.ActionCode;
 
 /**
- * Detects that a client has disconnected during a long response. A write would notice this late,
- * and nothing is written while the response is idle. Use it only on the request's thread.
+ * Detects that a client has disconnected during a long response. Relying on a failed write would
+ * detect this too late, or never while the response is idle. Use it only on the request's thread.
  */
 public final class ClientConnection {
   private static final String ATTRIBUTE = ClientConnection.class.getName();
@@ -44,7 +44,9 @@ public final class ClientConnection {
     return request.getAvailable();
   }
 
-  /** Closes the connection at once, so that the client does not take the response for complete. */
+  /**
+   * Closes the connection immediately, so that the client can tell that the response is incomplete.
+   */
   public void abort() {
     request.action(ActionCode.CLOSE_NOW, null);
   }

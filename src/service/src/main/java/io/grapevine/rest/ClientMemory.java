@@ -7,17 +7,17 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Limits the memory for the bodies of requests and responses, and gives each client a share of it.
- * Clients send and read at their own pace, so they must hold neither the memory of jobs nor that of
- * each other.
+ * Limits the memory used by request and response bodies, and gives each client a share of it. A
+ * slow client holds its buffers for a long time, so without a limit it could starve jobs and other
+ * clients of memory.
  *
- * <p>The share is a dynamic threshold (Choudhury and Hahne, 1998): a client may hold no more than
- * what stays free. So one client gets half of the memory, and two busy ones a third each. A
- * client's only body may use whatever is free, and counts as half of the memory at most. Safe for
- * use by many threads.
+ * <p>The share is a dynamic threshold (Choudhury and Hahne, 1998): a client may hold no more memory
+ * than remains free. So one client gets half of the budget, and two busy clients get a third each.
+ * A client with only one body in flight may use all free memory, and no body is charged more than
+ * half of the budget. This class is thread-safe.
  */
 public final class ClientMemory {
-  /** A sixteenth of the heap, for all peers of this process. */
+  /** The budget shared by all peers in this process: a sixteenth of the maximum heap. */
   public static final ClientMemory OF_PROCESS =
       new ClientMemory(Runtime.getRuntime().maxMemory() / 16, Duration.ofSeconds(20));
 
@@ -33,7 +33,7 @@ public final class ClientMemory {
   private long free;
 
   /**
-   * @param maxWait the longest wait of {@link #await}
+   * @param maxWait the maximum time that {@link #await} blocks
    */
   public ClientMemory(long bytes, Duration maxWait) {
     this.free = bytes;
@@ -41,7 +41,7 @@ public final class ClientMemory {
     this.maxWait = maxWait;
   }
 
-  /** An empty reservation for one body of a client. */
+  /** Opens an empty reservation for a request or response body of the given client. */
   public Body open(String client) {
     return new Body(client);
   }
@@ -49,7 +49,7 @@ public final class ClientMemory {
   /**
    * Reserves memory for a body of known size, and waits for it if necessary.
    *
-   * @throws NoMemoryException if the wait is too long, or the thread is interrupted
+   * @throws NoMemoryException if the wait times out, or the thread is interrupted
    */
   public synchronized Body await(String client, long bytes) {
     Body body = new Body(client);
@@ -69,7 +69,7 @@ public final class ClientMemory {
     return body;
   }
 
-  /** The memory of one body. It does not grow after it is closed. */
+  /** The memory reservation for one body. It cannot grow once it is closed. */
   public final class Body implements AutoCloseable {
     private final String client;
     private long size;
@@ -80,8 +80,8 @@ public final class ClientMemory {
     }
 
     /**
-     * Grows the reservation to a size in bytes. This never waits, because partly read bodies could
-     * deadlock.
+     * Grows the reservation to the given number of bytes. This never blocks, because partly read
+     * bodies that wait for each other's memory could deadlock.
      *
      * @throws NoMemoryException if the client has used up its share, or the budget is exhausted
      */

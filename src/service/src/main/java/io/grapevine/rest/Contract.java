@@ -16,7 +16,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The OpenAPI contract: {@code openapi/grapevine.yaml}, which the build copies beside this class.
+ * The OpenAPI contract, {@code openapi/grapevine.yaml}, which the build copies into this package as
+ * a resource.
  */
 public final class Contract {
   private static final String TEXT = read();
@@ -49,10 +50,10 @@ public final class Contract {
   }
 
   /**
-   * The names of a call's query parameters, sorted.
+   * Returns the sorted names of an operation's query parameters.
    *
    * @param path a template such as {@code /api/v1/jobs/{id}}
-   * @return the names, or empty if the contract does not have the call
+   * @return the names, or empty if the contract does not define the operation
    */
   static Optional<Set<String>> queryParameters(String method, String path) {
     return TREE.path("paths")

@@ -17,14 +17,17 @@ import org.springframework.web.bind.annotation.RestController;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Serves the OpenAPI documents to Swagger UI and to generators of clients. */
+/** Serves the OpenAPI documents to Swagger UI and to client generators. */
 @RestController
 final class ContractController {
   private static final int MAX_REMEMBERED_TYPES = 256;
 
   private final KnownWorkTypes types;
 
-  /** A generated client must not lose an operation because a worker is off for a moment. */
+  /**
+   * Previously seen work types. They stay in the document, so that a generated client does not lose
+   * an operation just because a worker is temporarily offline.
+   */
   private final BoundedMap<WorkType, WorkTypeDescription> shown =
       new BoundedMap<>(MAX_REMEMBERED_TYPES);
 

@@ -27,10 +27,10 @@ import org.springframework.security.core.Authentication;
  * name the offending parameter or header.
  */
 public final class Parameters {
-  /** The number of items on a page if the client names no limit. */
+  /** The default page size, used if the request has no limit. */
   public static final String LIMIT_DEFAULT = "50";
 
-  /** The most items on a page. */
+  /** The maximum page size. */
   public static final int MAX_LIMIT = 1_000;
 
   private static final int MAX_KEY_LENGTH = 255;
@@ -50,24 +50,25 @@ public final class Parameters {
     return ProblemException.of(
         type,
         JobId.parse(id).isPresent()
-            ? ("This peer has no %s %s for this client. It belongs to another client, it ended"
-                    + " longer ago than jobs are kept, or another peer accepted it.")
+            ? ("This peer has no %s %s for this client. Either it belongs to another client, its"
+                    + " retention period has passed, or another peer accepted it.")
                 .formatted(what, id)
-            : "The id of a %s is a UUID. Take it from the answer to the submission."
+            : "The id of a %s is a UUID. Use the id from the response to the submission."
                 .formatted(what));
   }
 
   /**
-   * A peer by its id, or by a name that only one known peer has. An unknown name is answered with
-   * 404, not with 400: the request is well-formed, and will be right once that peer has joined.
+   * Resolves a peer id, or the unique name of a known peer. An unknown name results in 404 rather
+   * than 400, because the request is well-formed and will succeed once that peer has joined.
    */
   public static @Nullable PeerId peer(String name, @Nullable String text, PeerNames names) {
     if (text == null) {
       return null;
     }
-    List<PeerId> bearers = names.bearers(text);
+    List<PeerId> bearers = names.peersNamed(text);
     if (bearers.size() > 1) {
-      throw wrong(name, "must be a peer id, since several peers have this name: " + bearers);
+      throw invalidParameter(
+          name, "must be a peer id, since several peers have this name: " + bearers);
     }
     return bearers.stream()
         .findFirst()
@@ -76,23 +77,21 @@ public final class Parameters {
             () ->
                 ProblemException.of(
                     ProblemType.NOT_FOUND,
-                    "The parameter %s names no known peer. Use a name or a peer id from /api/v1/workers."
+                    "The parameter %s does not match any known peer. Use a name or a peer id from /api/v1/workers."
                         .formatted(name)));
   }
 
-  /** The id of a member in a path or a body. */
+  /** Parses a peer id, and rejects a malformed one with 400. */
   public static PeerId peerId(String text) {
     return PeerId.ofText(text)
         .orElseThrow(
             () ->
                 ProblemException.of(
                     ProblemType.INVALID_REQUEST,
-                    text + " is not a peer id. Take one from the list of members."));
+                    text + " is not a peer id. Use an id from the list of members."));
   }
 
-  /**
-   * The values of a parameter that may be repeated; clients send an empty list as one empty value.
-   */
+  /** Returns the values of a repeatable parameter. A single empty value means an empty list. */
   public static List<String> list(String @Nullable [] values) {
     return values == null || (values.length == 1 && values[0].isEmpty())
         ? List.of()
@@ -108,17 +107,20 @@ public final class Parameters {
     for (String text : list(values)) {
       int split = text.indexOf('=');
       if (split < 1 || !Labels.isValid(text.substring(0, split), text.substring(split + 1))) {
-        throw wrong("label", "must be of the form name=value; it " + Labels.RULE);
+        throw invalidParameter("label", "must be of the form name=value; it " + Labels.RULE);
       }
       String earlier = labels.put(text.substring(0, split), text.substring(split + 1));
       if (earlier != null || labels.size() > Labels.MAX_COUNT) {
-        throw wrong("label", "must name each label once, and at most " + Labels.MAX_COUNT);
+        throw invalidParameter(
+            "label",
+            "must specify each label only once, and the maximum number of labels is "
+                + Labels.MAX_COUNT);
       }
     }
     return labels;
   }
 
-  /** Number of the last event that the client has; 0 if it has none. */
+  /** Parses the {@code Last-Event-ID} header. Returns 0 if it is absent or empty. */
   public static int lastEventId(@Nullable String text) {
     long id =
         text == null || text.isEmpty()
@@ -131,7 +133,7 @@ public final class Parameters {
     return (int) id;
   }
 
-  /** A header, with commas between its values if it is repeated; null if it is absent. */
+  /** Returns a header's value, or null if it is absent. Repeated values are joined with commas. */
   public static @Nullable String header(HttpServletRequest request, String name) {
     List<String> values = Collections.list(request.getHeaders(name));
     return values.isEmpty() ? null : String.join(",", values);
@@ -142,10 +144,10 @@ public final class Parameters {
   }
 
   /**
-   * Identifies the client by the name of its key or the subject of its token. If the API needs no
-   * key, the given header identifies it, or else its IP address.
+   * Identifies the client by its key name or token subject. If the API needs no key, uses the given
+   * header instead, and falls back to the client's IP address.
    *
-   * @param header the name of that header; empty to use none
+   * @param header the name of the header that identifies the client, or empty to ignore headers
    */
   public static String client(HttpServletRequest request, String header) {
     String proven = request.getRemoteUser();
@@ -156,7 +158,7 @@ public final class Parameters {
     return name == null ? request.getRemoteAddr() : printable(header, name, MAX_CLIENT_LENGTH);
   }
 
-  /** Identifies the client of a call for the access rule of jobs. */
+  /** Identifies the request's client for job access checks. */
   public static Caller caller(HttpServletRequest request) {
     if (!(request.getUserPrincipal() instanceof Authentication proven)) {
       return Caller.ANONYMOUS;
@@ -176,7 +178,7 @@ public final class Parameters {
     return text;
   }
 
-  public static ProblemException wrong(String parameter, String expected) {
+  public static ProblemException invalidParameter(String parameter, String expected) {
     return ProblemException.invalidRequest(ValidationError.inParameter(parameter, expected));
   }
 }

@@ -12,7 +12,7 @@ import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RestController;
 
-/** Explains the types of problems, to which the problems refer. */
+/** Describes each problem type at the URI given in the {@code type} field of error responses. */
 @RestController
 @RequestMapping(path = "/problems", produces = MediaType.APPLICATION_JSON_VALUE)
 final class ProblemTypeController {
@@ -32,7 +32,7 @@ final class ProblemTypeController {
             () ->
                 ProblemException.of(
                     ProblemType.NOT_FOUND,
-                    "There is no such type of problem. Leave the name out to list all types."));
+                    "There is no such problem type. Omit the name to list all types."));
   }
 
   record Kinds(List<Kind> items) {}

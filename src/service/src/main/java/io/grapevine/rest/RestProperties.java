@@ -8,21 +8,21 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * Limits of the HTTP API, and the names of this peer.
+ * Limits of the HTTP API, and the host names under which it may be reached.
  *
- * @param allowedHosts names of this peer, such as grapevine.example.com, without scheme and port;
- *     requests for other hosts get a 403. IP addresses, localhost and the host name of this machine
- *     are always allowed
- * @param maxWait longest wait of {@code Prefer: wait}; keep it below the timeout of your proxy,
- *     which is 60 s for nginx and 30 s or less for some others
- * @param clientHeader header with the name of a client, for its quota and its idempotency keys;
- *     used only if clients need no key; without the header the client's address counts
- * @param maxEventStreams event streams that may be open at once, a quarter of them for one client;
- *     the same limit holds for results of batches that are being sent
- * @param eventStreamHeartbeat pause after which a silent event stream gets a comment, which detects
- *     lost clients
- * @param stopDelay time by which a peer delays its stop, so that a load balancer can take it out;
- *     clients are told to close their connections
+ * @param allowedHosts host names of this peer, such as grapevine.example.com, without scheme or
+ *     port; requests for other hosts get a 403. IP addresses, localhost and this machine's host
+ *     name are always allowed
+ * @param maxWait maximum time that a request with {@code Prefer: wait} is held open; keep it below
+ *     your proxy's timeout, which is 60 s for nginx and 30 s or less for some others
+ * @param clientHeader request header that identifies a client, for its quota and its idempotency
+ *     keys; used only if the API needs no key; without the header, the client's IP address is used
+ * @param maxEventStreams maximum number of open event streams, of which one client may use a
+ *     quarter; streams of batch results count against the same limit
+ * @param eventStreamHeartbeat interval at which an idle event stream sends a heartbeat comment, to
+ *     detect disconnected clients
+ * @param stopDelay how long a peer keeps serving before it shuts down, so that a load balancer can
+ *     take it out of rotation; meanwhile, clients are asked to close their connections
  */
 @ConfigurationProperties("grapevine.rest")
 public record RestProperties(
@@ -36,14 +36,14 @@ public record RestProperties(
   private static final Pattern HOST = Pattern.compile("[A-Za-z0-9._-]+");
 
   /**
-   * @throws IllegalArgumentException if a host is not a name
+   * @throws IllegalArgumentException if an allowed host is not a plain host name
    */
   public RestProperties {
     allowedHosts = List.copyOf(allowedHosts);
     if (!allowedHosts.stream().allMatch(name -> HOST.matcher(name).matches())) {
       throw new IllegalArgumentException(
-          "grapevine.rest.allowed-hosts has names such as grapevine.example.com, without scheme,"
-              + " port and wildcard");
+          "grapevine.rest.allowed-hosts must contain host names such as grapevine.example.com,"
+              + " without scheme, port or wildcard");
     }
   }
 }

@@ -17,17 +17,20 @@ import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Copies a JSON Schema that another machine has written, so that it is safe to show in Swagger UI
- * and to pass to a generator of clients.
+ * Creates a sanitized copy of an untrusted JSON Schema from another machine, which is safe to show
+ * in Swagger UI and to pass to a client generator.
  *
- * <p>Only known keywords with values of the expected form are copied. Those from which Swagger UI
- * would compute a sample of any size, such as {@code pattern} or a large {@code minItems}, are not.
- * Local references are inlined, so a copy can point at nothing else.
+ * <p>Only known keywords with values of the expected form are copied. Keywords that could make
+ * Swagger UI generate an arbitrarily large sample, such as {@code pattern} or a large {@code
+ * minItems}, are dropped. Local references are inlined, so the copy contains no {@code $ref}.
  */
 final class SafeSchema {
   private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
 
-  /** References can make a small schema huge, so a copy may read only so many characters. */
+  /**
+   * The maximum number of characters processed per schema, since inlining references can make a
+   * small schema huge.
+   */
   private static final int BUDGET = 100_000;
 
   private static final int MAX_DEPTH = 24;
@@ -49,7 +52,10 @@ final class SafeSchema {
   private static final List<String> NUMBER_BOUNDS =
       List.of("minimum", "maximum", "exclusiveMinimum", "exclusiveMaximum");
 
-  /** The largest value that is copied for each bound of a size. */
+  /**
+   * The size keywords to copy, each with its maximum value. A keyword with a larger value is
+   * dropped.
+   */
   private static final SortedMap<String, Integer> SIZE_BOUNDS =
       new TreeMap<>(
           Map.of(
@@ -64,7 +70,7 @@ final class SafeSchema {
 
   private static final Pattern NAME = Pattern.compile("(?U)(?!__)\\w[\\w.-]{0,63}");
 
-  /** What Markdown, HTML or the detection of links might give a meaning. */
+  /** Matches characters that Markdown, HTML or automatic link detection could interpret. */
   private static final Pattern MARKUP =
       Pattern.compile("[\\p{Punct}&&[^,;'\"()?!%.:-]]|[.:](?=\\S)");
 
@@ -78,14 +84,17 @@ final class SafeSchema {
     this.isResult = isResult;
   }
 
-  /** Returns the copy of a payload's schema, which is empty if that is malformed or too large. */
+  /**
+   * Returns a sanitized copy of a payload schema, or an empty schema if it is malformed or too
+   * large.
+   */
   static ObjectNode of(String schema) {
     return of(schema, false);
   }
 
   /**
-   * Returns the copy of a result's schema, in which each file is a link. A result that is only a
-   * file has no JSON, so its copy is empty.
+   * Returns a sanitized copy of a result schema, in which each file is replaced by a link. If the
+   * whole result is a single file, it has no JSON form, so the returned schema is empty.
    */
   static ObjectNode ofResult(String schema) {
     return isFile(of(schema)) ? NODES.objectNode() : of(schema, true);
@@ -100,7 +109,7 @@ final class SafeSchema {
     }
   }
 
-  /** The schema of a file, whatever its author has called it. */
+  /** Returns the canonical schema of a file, which replaces the other ways of declaring one. */
   static ObjectNode file() {
     return NODES.objectNode().put("type", "string").put("format", "binary");
   }
@@ -109,14 +118,17 @@ final class SafeSchema {
     return text(copy.path("format")).equals("binary");
   }
 
-  /** Returns Markdown that shows this very text. Within an HTML block, nothing becomes a link. */
+  /**
+   * Returns Markdown that renders the text literally. Escaped text is wrapped in an HTML block,
+   * which disables automatic links.
+   */
   static String plainText(String text) {
     String line = WellFormedText.shortened(text, 1_000).replaceAll("[\\p{C}\\p{Z}]+", " ").strip();
     String escaped = MARKUP.matcher(line).replaceAll(it -> "&#" + it.group().codePointAt(0) + ";");
     return escaped.equals(line) ? line : "<p>" + escaped + "</p>";
   }
 
-  /** A recursive schema allows any value where it would repeat itself. */
+  /** Copies a schema node. Recursion is cut off with an empty schema, which allows any value. */
   private ObjectNode copy(JsonNode source) {
     spend(20);
     if (!source.isObject() || enclosing.size() > MAX_DEPTH || !enclosing.add(source)) {
@@ -198,7 +210,7 @@ final class SafeSchema {
         });
   }
 
-  /** A form cannot send null, so an optional value is shown as the value itself. */
+  /** Copies a union without its null alternative, because a form cannot send null. */
   private ObjectNode unionOf(JsonNode source) {
     List<ObjectNode> choices =
         Stream.of("anyOf", "oneOf", "allOf")
@@ -216,7 +228,8 @@ final class SafeSchema {
     if (choices.size() == 1) {
       return choices.getFirst();
     }
-    // For a union of scalars, such as a Python Decimal, a generator makes a class without a value.
+    // Leave a union of scalars, such as a Python Decimal, unconstrained. Generators would produce a
+    // class that cannot hold the value.
     boolean areScalars = choices.stream().noneMatch(it -> it.has("properties") || it.has("items"));
     return areScalars || source.has("allOf")
         ? NODES.objectNode()
@@ -259,22 +272,25 @@ final class SafeSchema {
       if (!copy.has("type") && choices.stream().allMatch(JsonNode::isString)) {
         copy.put("type", "string");
       }
-      if (choices.stream().allMatch(it -> fits(it, copy))) {
+      if (choices.stream().allMatch(it -> matchesType(it, copy))) {
         copy.putArray("enum").addAll(choices);
       }
     }
-    if (fits(source.path("default"), copy) && isPlain(source.path("default"))) {
+    if (matchesType(source.path("default"), copy) && isPlain(source.path("default"))) {
       spend(source.path("default").toString().length());
       copy.set("default", source.get("default"));
     }
   }
 
-  /** Generators copy a default into source code, where they garble or overflow any other. */
+  /**
+   * Whether a default value is safe for generators, which paste it into source code. Special
+   * characters would be garbled there, and a long would overflow.
+   */
   private static boolean isPlain(JsonNode value) {
     return !value.isLong() && (!value.isString() || text(value).matches("[\\w ,.:/+-]*"));
   }
 
-  private static boolean fits(JsonNode value, JsonNode schema) {
+  private static boolean matchesType(JsonNode value, JsonNode schema) {
     return switch (text(schema.path("type"))) {
       case "string" -> value.isString();
       case "integer" -> value.isInt() || value.isLong();

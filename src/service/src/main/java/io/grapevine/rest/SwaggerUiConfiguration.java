@@ -18,7 +18,9 @@ import org.springframework.core.io.ClassPathResource;
 import org.springframework.core.io.Resource;
 import org.springframework.web.servlet.resource.TransformedResource;
 
-/** The beans that springdoc needs to serve Swagger UI while its generator is off. */
+/**
+ * The beans that springdoc needs to serve Swagger UI while its own OpenAPI generation is disabled.
+ */
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnBooleanProperty(name = "springdoc.api-docs.enabled", havingValue = false)
 class SwaggerUiConfiguration {
@@ -57,7 +59,7 @@ class SwaggerUiConfiguration {
       String script =
           file.getContentAsString(UTF_8)
               .replace("plugins.DownloadUrl", "plugins.DownloadUrl, workTypesPlugin")
-              .replace("plugins: [", "requestInterceptor: mendRequest, plugins: [");
+              .replace("plugins: [", "requestInterceptor: fixRequest, plugins: [");
       return new TransformedResource(resource, (script + plugin).getBytes(UTF_8));
     };
   }

@@ -10,9 +10,9 @@ import org.springframework.web.servlet.config.annotation.InterceptorRegistry;
 import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
 
 /**
- * Refuses unknown query parameters. A list would otherwise ignore a misspelt filter and return
- * everything, and a job would run without the options that belong in its body. Calls outside of the
- * contract are not checked.
+ * Rejects unknown query parameters. Otherwise a list request would ignore a misspelt filter and
+ * return everything, and a submission would ignore options that belong in its body. Endpoints that
+ * the contract does not define are not checked.
  */
 @Component
 final class UnknownParameters implements HandlerInterceptor, WebMvcConfigurer {
@@ -37,12 +37,12 @@ final class UnknownParameters implements HandlerInterceptor, WebMvcConfigurer {
   private static void check(Set<String> names, Set<String> known) {
     for (String name : names) {
       if (!known.contains(name)) {
-        throw Parameters.wrong(
+        throw Parameters.invalidParameter(
             name,
             "is not a parameter of this call"
                 + (known.isEmpty()
                     ? ", which has none"
-                    : "; those are " + String.join(", ", known)));
+                    : "; valid parameters are " + String.join(", ", known)));
       }
     }
   }

@@ -19,9 +19,9 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Makes the OpenAPI document in which each work type is an operation. Each is the contract's {@code
- * submitRawJob} for one queue, with the type's own payload. Whatever a worker has written passes
- * through {@link SafeSchema}.
+ * Builds an OpenAPI document with one operation per work type. Each operation is the contract's
+ * {@code submitRawJob}, specialized with that type's payload schema. Schemas and descriptions from
+ * workers are untrusted, so they pass through {@link SafeSchema}.
  */
 final class WorkTypesDocument {
   private static final String SUBMIT = "/api/v1/queues/{type}/jobs";
@@ -29,11 +29,11 @@ final class WorkTypesDocument {
       List.of("/api/v1/jobs/{id}", "/api/v1/jobs/{id}/result", "/api/v1/jobs/{id}/files/{digest}");
   private static final Set<String> OPTIONS = Set.of("Prefer", "Idempotency-Key", "attemptTimeout");
 
-  /** The statuses that most callers meet. The full contract lists all of them. */
+  /** The most common HTTP status codes. The full contract lists all of them. */
   private static final Set<String> STATUSES =
       Set.of("200", "202", "400", "401", "404", "409", "410", "429");
 
-  /** The members of a job that its submitter needs to get the result. */
+  /** The job fields that a submitter needs to get the result. */
   private static final Set<String> JOB_MEMBERS =
       Set.of("id", "type", "status", "waitsFor", "finishedAt", "error", "failure", "result");
 
@@ -56,7 +56,7 @@ final class WorkTypesDocument {
         .put("title", "Work types")
         .put(
             "description",
-            "The work that the machines of this network offer, or have offered since this peer"
+            "The work types that machines in this network offer, or have offered since this peer"
                 + " started. If a job has not finished, the response is 202. Fetch its result later"
                 + " by its id.")
         .set("version", contract.at("/info/version"));
@@ -70,7 +70,7 @@ final class WorkTypesDocument {
     for (String path : READS) {
       ObjectNode read = (ObjectNode) contract.path("paths").path(path).get("get").deepCopy();
       read.withObjectProperty("responses").retain(STATUSES).remove("400");
-      // A client that names this media type would get another shape than the schemas describe.
+      // A client that accepts this media type would get a response that does not match the schemas.
       read.withObject("/responses/200/content").remove("application/vnd.grapevine.files+json");
       paths.putObject(path).set("get", read);
     }
@@ -128,15 +128,14 @@ final class WorkTypesDocument {
   }
 
   /**
-   * The schema of a job whose {@code result.json} is typed. It is a copy, because generators
-   * disagree on how allOf overrides a member.
+   * Returns a job schema with a typed {@code result.json}. The job schema is copied rather than
+   * extended, because generators disagree on how allOf overrides a property.
    */
   private ObjectNode jobWith(ObjectNode result, String name) {
     ObjectNode output = (ObjectNode) contract.at("/components/schemas/Result").deepCopy();
     output.withObjectProperty("properties").set("json", orNull(component(name + "Result", result)));
     ObjectNode job = (ObjectNode) contract.at("/components/schemas/Job").deepCopy();
-    job.put(
-        "description", "The main members of a job. It also has the others that getJob describes.");
+    job.put("description", "The main fields of a job. See getJob for the other fields.");
     job.remove(List.of("example", "examples"));
     job.withObjectProperty("properties")
         .retain(JOB_MEMBERS)
@@ -157,7 +156,10 @@ final class WorkTypesDocument {
     return either;
   }
 
-  /** The unique stem of the names for a type. For example, {@code web-scrape} gives WebScrape. */
+  /**
+   * Returns a unique base for a work type's schema and operation names, such as {@code WebScrape}
+   * for {@code web-scrape}.
+   */
   private String nameOf(WorkType type) {
     String plain =
         Stream.of(type.name().split("[.-]", -1))
@@ -183,15 +185,20 @@ final class WorkTypesDocument {
     ObjectNode json = content.putObject(Content.JSON).set("schema", schema);
     exampleOf(type).ifPresent(it -> json.set("example", it));
     if (schema.has("properties") || schema.has("anyOf")) {
-      // The name that a generator would choose for this class collides with one of its own.
+      // Set a title, because the class name that a generator would derive collides with another
+      // generated class.
       schema.put("title", name + "Payload");
     } else if (!schema.has("type")) {
-      // With a form as the second choice, a generated Java client would not compile.
+      // Offer binary rather than a form as the second media type. With a form, a generated Java
+      // client would not compile.
       content.putObject(Content.BINARY).set("schema", SafeSchema.file());
     }
   }
 
-  /** Swagger UI would resolve a member such as {@code $ref} even within an example. */
+  /**
+   * Returns the type's example, unless it contains a key such as {@code $ref}, which Swagger UI
+   * would resolve even inside an example.
+   */
   private static Optional<JsonNode> exampleOf(WorkTypeDescription type) {
     return Optional.ofNullable(type.example())
         .map(JsonMapper.shared()::readTree)
@@ -215,7 +222,8 @@ final class WorkTypesDocument {
       if (!hasFiles(value)) {
         keepAsText(value.has("items") ? (ObjectNode) value.get("items") : value);
         if (value.has("items")) {
-          // Swagger UI would otherwise join the elements with commas.
+          // Send each element as a separate field. Swagger UI would otherwise join them with
+          // commas.
           form.withObjectProperty("encoding")
               .putObject(field.getKey())
               .put("style", "form")
@@ -231,8 +239,8 @@ final class WorkTypesDocument {
   }
 
   /**
-   * With a format such as date, a generated client has a typed value, and sends it as JSON. A field
-   * must be plain text, so its format is only mentioned.
+   * Moves a string field's format into its description. For a format such as {@code date}, a
+   * generated client would send a typed value as JSON, but a form field must be plain text.
    */
   private static void keepAsText(ObjectNode field) {
     if (field.path("type").asString("").equals("string") && field.has("format")) {

@@ -34,8 +34,8 @@ final class AddressPublisher implements SmartLifecycle {
   @EventListener
   void publish(WebServerInitializedEvent listening) {
     var context = listening.getApplicationContext();
-    // Skip a peer with an open API that has no key directory, and the management server, which
-    // alone has a namespace.
+    // Skip if there is no key directory (the API is open), or if the event is from the management
+    // server, which is the only one with a namespace.
     if (!Files.isDirectory(access.keyFile().resolveSibling("."))
         || context.getServerNamespace() != null) {
       return;
@@ -50,7 +50,7 @@ final class AddressPublisher implements SmartLifecycle {
     } catch (IOException failed) {
       LOG.warn(
           "Commands such as invite cannot find this peer: {}. Set grapevine.access.key-file to a"
-              + " file in a writable directory of its own.",
+              + " file in a dedicated, writable directory.",
           failed.getMessage());
     }
   }
@@ -75,7 +75,10 @@ final class AddressPublisher implements SmartLifecycle {
     return isRunning;
   }
 
-  /** Stops after the drain, whose tasks may still call their peer, and before the web server. */
+  /**
+   * Stops after the peer has drained, because running tasks may still call the API, but before the
+   * web server.
+   */
   @Override
   public int getPhase() {
     return DEFAULT_PHASE - 1;

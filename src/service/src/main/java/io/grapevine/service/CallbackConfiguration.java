@@ -51,7 +51,10 @@ class CallbackConfiguration {
     };
   }
 
-  /** All series exist from the start. */
+  /**
+   * Registers the callback meters for all states up front, so that every time series exists from
+   * startup.
+   */
   @Bean
   MeterBinder grapevineCallbackMeters(Peer peer) {
     CallbackSender sender = (CallbackSender) peer.callbacks();

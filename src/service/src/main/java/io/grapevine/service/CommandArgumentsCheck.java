@@ -13,19 +13,23 @@ import org.springframework.boot.context.properties.source.IterableConfigurationP
 import org.springframework.core.env.Environment;
 
 /**
- * Finds the arguments of configured commands that would not reach the program as they are written.
+ * Detects arguments of configured commands that YAML or Spring would alter before they reach the
+ * program.
  */
 final class CommandArgumentsCheck {
   private static final ConfigurationPropertyName COMMANDS =
       ConfigurationPropertyName.of("grapevine.process.commands");
 
-  /** Only a plain environment variable means the same to Spring and to a shell. */
+  /**
+   * Matches an unescaped placeholder, except a plain environment variable, which Spring and a shell
+   * expand in the same way.
+   */
   private static final Pattern SHELL_SYNTAX =
       Pattern.compile("(?<!\\\\)\\$\\{(?![A-Z][A-Z0-9_]*})");
 
   private CommandArgumentsCheck() {}
 
-  static List<String> mistakes(Environment environment) {
+  static List<String> findErrors(Environment environment) {
     List<String> mistakes = new ArrayList<>();
     for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
       if (source instanceof IterableConfigurationPropertySource names) {
@@ -44,12 +48,13 @@ final class CommandArgumentsCheck {
           argument.getName()
               + " has a ${...} that Spring would replace. Write \\${ to leave it to the shell.");
     }
-    // YAML 1.1 reads 16:9 as 969, and off as false. Spring then turns null into an empty string.
+    // YAML 1.1 reads 16:9 as 969, and off as false. It also reads null as no value, which Spring
+    // turns into an empty string.
     return argument.getValue() instanceof CharSequence text && !text.isEmpty()
         ? Optional.empty()
         : Optional.of(
             argument.getName()
                 + " is empty or not a string, so YAML may have changed it. Put it in quotes, or"
-                + " pass an empty one through sh -c.");
+                + " pass an empty argument through sh -c.");
   }
 }

@@ -50,9 +50,9 @@ import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.io.ClassPathResource;
 
 /**
- * The web UI and the REST API for a peer that runs in another application. The module {@code
- * dashboard} calls it in a class loader with a Spring of its own, so no type of Spring's container
- * may pass between the two.
+ * The web UI and REST API for a peer embedded in another application. The {@code dashboard} module
+ * loads this class in an isolated class loader with a separate copy of Spring, so Spring container
+ * types must not cross that boundary.
  */
 @EnableAutoConfiguration
 @ComponentScan("io.grapevine.rest")
@@ -61,7 +61,7 @@ import org.springframework.core.io.ClassPathResource;
 public final class DashboardService {
   private static final Logger LOG = LoggerFactory.getLogger(DashboardService.class);
 
-  private static final List<Class<?>> OF_PEER =
+  private static final List<Class<?>> PEER_BEANS =
       List.of(
           CoordinationService.class,
           Database.class,
@@ -79,30 +79,35 @@ public final class DashboardService {
           WorkCatalog.class,
           KnownWorkTypes.class);
 
-  /** The system properties that Tomcat and Spring Boot set at their start. */
+  /**
+   * System properties that Tomcat and Spring Boot set during startup, and that are restored
+   * afterwards.
+   */
   private static final List<String> RESTORED =
       List.of("catalina.base", "catalina.home", "catalina.useNaming", "java.awt.headless");
 
   /**
    * Starts the web server. Closing the result leaves the peer running.
    *
-   * @param beans a function that finds the peer's objects by their types
+   * @param beans looks up the peer's beans by type
    */
   public static Closeable start(Map<String, Object> settings, Function<Class<?>, Object> beans)
       throws IOException {
     var application = new SpringApplication(DashboardService.class);
     application.setEnvironment(environment(settings));
-    // The listeners would set up logging again, and read the application's configuration files.
+    // Remove Spring Boot's default listeners, which would set up logging again and read the
+    // application's configuration files.
     application.setListeners(List.of());
     application.setInitializers(List.of());
     application.addInitializers(
         context ->
-            OF_PEER.forEach(
+            PEER_BEANS.forEach(
                 type ->
                     context.getBeanFactory().registerSingleton(type.getName(), beans.apply(type))));
     application.setRegisterShutdownHook(false);
     application.setLogStartupInfo(false);
-    // A JVM has only one such factory, and the application's Tomcat needs it.
+    // A JVM has only one URL stream handler factory, and the application's Tomcat needs to register
+    // it.
     TomcatURLStreamHandlerFactory.disable();
 
     var before = (Properties) System.getProperties().clone();
@@ -115,11 +120,14 @@ public final class DashboardService {
     }
   }
 
-  /** Has neither system properties nor variables, which are meant for the application. */
+  /**
+   * Creates an environment without system properties or environment variables, because those are
+   * meant for the host application.
+   */
   private static ConfigurableEnvironment environment(Map<String, Object> settings)
       throws IOException {
     Map<String, Object> all = new HashMap<>(settings);
-    // An open page must not delay the application's stop.
+    // An open browser tab must not delay the application's shutdown.
     all.put("server.shutdown", "immediate");
     // Health and meters belong to the application's own Actuator.
     all.put("management.endpoints.access.max-permitted", "none");

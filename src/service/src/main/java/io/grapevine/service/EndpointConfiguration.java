@@ -28,7 +28,7 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** Makes a work type of each configured HTTP endpoint and command. */
+/** Registers a work type for each configured HTTP endpoint and command. */
 @Configuration(proxyBeanMethods = false)
 @EnableConfigurationProperties({HttpProperties.class, ProcessProperties.class})
 class EndpointConfiguration {
@@ -92,7 +92,9 @@ class EndpointConfiguration {
         python.urls().contains(configured.url()));
   }
 
-  /** The URL may hold a key, so it is not repeated when it is wrong. */
+  /**
+   * Parses an endpoint's URL. The error message omits the URL, because it may contain an API key.
+   */
   private static HttpUrl url(String setting, @Nullable String text) {
     try {
       return HttpUrl.parse(text == null ? "" : text);

@@ -12,17 +12,17 @@ import org.springframework.context.annotation.Import;
 import sun.misc.Signal;
 
 /**
- * Starts one Grapevine peer with its HTTP API, or with the profile {@code local} a network of four
- * on loopback.
+ * Starts one Grapevine peer with its HTTP API. With the {@code local} profile, it starts a network
+ * of four peers on loopback.
  *
- * <p>Only the HTTP API is found by scanning. The peer is an auto-configuration, as it is in any
- * other application that has the starter. So are the built-in work types on the class path.
+ * <p>Component scanning covers only the HTTP API. The peer and the built-in work types are
+ * auto-configured, as in any other application that uses the starter.
  */
 @SpringBootApplication(scanBasePackages = "io.grapevine.rest")
 @Import(ServiceConfiguration.class)
 public class GrapevineService {
 
-  /** Runs the service until the process is told to stop. */
+  /** Runs the service until the process is terminated. */
   public static void main(String[] settings) {
     var _ = start(settings, PythonTasks.NONE);
   }
@@ -31,10 +31,10 @@ public class GrapevineService {
    * Starts the service. Closing the result drains and stops it, so that it can be started again.
    */
   public static Closeable start(String[] settings, PythonTasks tasks) {
-    // Shorten the JDK's DNS cache from 30 s, since a name may resolve to peers that come and go.
+    // Shorten the JDK's DNS cache from 30 s, because the peers behind a DNS name change frequently.
     Security.setProperty("networkaddress.cache.ttl", "5");
-    // The variables DEBUG and TRACE belong to the application beside this peer. --debug still
-    // works.
+    // Ignore the DEBUG and TRACE environment variables, which are meant for the application that
+    // runs alongside this peer. --debug still works.
     System.getProperties().putIfAbsent("debug", "false");
     System.getProperties().putIfAbsent("trace", "false");
     SpringApplication application = new SpringApplication(GrapevineService.class);
@@ -42,7 +42,7 @@ public class GrapevineService {
         it -> it.getBeanFactory().registerSingleton("grapevinePythonTasks", tasks));
     ConfigurableApplicationContext context = application.run(settings);
     Peer peer = context.getBean(Peer.class);
-    Thread hook = new Thread(() -> hurryAtNextSignal(peer));
+    Thread hook = new Thread(() -> abortDrainOnNextSignal(peer));
     Runtime.getRuntime().addShutdownHook(hook);
     return () -> {
       context.close();
@@ -50,8 +50,11 @@ public class GrapevineService {
     };
   }
 
-  /** The first signal lets running jobs finish, and a second one hands them back. */
-  private static void hurryAtNextSignal(Peer peer) {
+  /**
+   * Makes a second SIGTERM or SIGINT hand running jobs back to their requesters. After the first
+   * signal they are allowed to finish.
+   */
+  private static void abortDrainOnNextSignal(Peer peer) {
     for (String name : List.of("TERM", "INT")) {
       Signal.handle(new Signal(name), _ -> peer.coordination().hurryDrain());
     }

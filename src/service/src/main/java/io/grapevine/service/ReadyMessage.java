@@ -51,17 +51,17 @@ record ReadyMessage(
   /** Prints the login link only to a terminal, because other users may be able to read the log. */
   private void explainAccess(String service) {
     if (access.isOpen()) {
-      LOG.info("Open {}/ without a key. Every program that reaches it has full access.", service);
+      LOG.info("Open {}/ without a key. Anyone who can connect has full access.", service);
       return;
     }
     LOG.info("The web UI is at {}/. To log in, run: grapevine open", service);
     Optional.ofNullable(System.console())
         .filter(Console::isTerminal)
-        // Browsers do not send the URL fragment, so the code reaches no proxy's log.
+        // Browsers do not send the URL fragment, so the login code never appears in proxy logs.
         .ifPresent(terminal -> terminal.printf("%n  %s/%s%n%n", service, tokens.ownLink()));
   }
 
-  /** The URL of the service on this machine, without a slash at the end. */
+  /** Returns the service's local URL, without a trailing slash. */
   static String address(Environment environment, String port) {
     String bound = environment.getProperty("server.address", "");
     boolean isEverywhere = bound.isBlank() || bound.equals("0.0.0.0") || bound.equals("::");

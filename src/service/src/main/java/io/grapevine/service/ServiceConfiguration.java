@@ -16,9 +16,9 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 
 /**
- * What Grapevine does only as a service with a process of its own: it prints where it listens, lets
- * the command line find it, and may end the process. {@code EmbeddedConfiguration} is the
- * counterpart for a peer inside another application.
+ * Configuration that applies only when Grapevine runs as a standalone process: it logs its address,
+ * publishes the address for the command line, and may exit the JVM. {@code EmbeddedConfiguration}
+ * is the counterpart for a peer inside another application.
  */
 @Configuration(proxyBeanMethods = false)
 @Import({
@@ -46,13 +46,13 @@ public class ServiceConfiguration {
         peer, () -> System.exit(SpringApplication.exit(context, () -> 1)));
   }
 
-  /** The liveness group includes this indicator by its name. */
+  /** The liveness group refers to this indicator by its bean name. */
   @Bean("loop")
   HealthIndicator loopHealth(Peer peer) {
     return PeerHealth.loop(peer);
   }
 
-  /** The readiness group includes this indicator by its name. */
+  /** The readiness group refers to this indicator by its bean name. */
   @Bean("network")
   HealthIndicator networkHealth(Peer peer, NetworkProperties network) {
     return PeerHealth.network(peer, network);
@@ -60,8 +60,8 @@ public class ServiceConfiguration {
 
   /**
    * This indicator is not part of readiness, because all requesters that share a database would be
-   * taken out of service at once. They stay reachable, and answer with 503 and {@code Retry-After}
-   * where they need the store.
+   * taken out of service at the same time. Instead they stay reachable, and requests that need the
+   * store get 503 with {@code Retry-After}.
    */
   @Bean("store")
   HealthIndicator storeHealth(Peer peer) {
@@ -69,7 +69,8 @@ public class ServiceConfiguration {
   }
 
   /**
-   * This indicator is in no probe, because the peer still serves clients, and recovers by itself.
+   * This indicator is excluded from liveness and readiness, because a peer with an unhealthy worker
+   * still serves clients and recovers automatically.
    */
   @Bean("worker")
   HealthIndicator workerHealth(Peer peer) {

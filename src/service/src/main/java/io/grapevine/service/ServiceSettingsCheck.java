@@ -20,8 +20,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.env.Environment;
 
 /**
- * Runs the {@link SettingsCheck} before the service starts, and adds the settings of the HTTP API
- * to it.
+ * Runs the {@link SettingsCheck} before the service starts, including the settings of the HTTP API.
  */
 final class ServiceSettingsCheck
     implements ApplicationContextInitializer<ConfigurableApplicationContext> {
@@ -47,12 +46,12 @@ final class ServiceSettingsCheck
             serverMistakes(context.getEnvironment()));
   }
 
-  /** Checks the parameters of requests for Spring MVC. */
+  /** Creates the validator that Spring MVC uses for request parameters. */
   static Validator validator() {
     return Validation.byDefaultProvider()
         .configure()
         .ignoreXmlConfiguration()
-        // The default one would load the Expression Language.
+        // The default interpolator would load the Expression Language.
         .messageInterpolator(new ParameterMessageInterpolator(Set.of(), Locale.ENGLISH, false))
         .buildValidatorFactory()
         .getValidator();
@@ -60,7 +59,7 @@ final class ServiceSettingsCheck
 
   private static List<String> serverMistakes(Environment environment) {
     Binder binder = Binder.get(environment);
-    List<String> mistakes = new ArrayList<>(CommandArgumentsCheck.mistakes(environment));
+    List<String> mistakes = new ArrayList<>(CommandArgumentsCheck.findErrors(environment));
     if (binder.bind("server.port", Integer.class).orElse(0) > MAX_PORT) {
       mistakes.add("server.port must be at most %s.".formatted(MAX_PORT));
     }

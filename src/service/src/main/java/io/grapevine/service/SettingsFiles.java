@@ -27,9 +27,9 @@ import org.springframework.core.io.FileUrlResource;
 import org.springframework.core.io.Resource;
 
 /**
- * Makes the service read only the configuration files that the operator names in {@code
+ * Makes the service read only the configuration files that the operator lists in {@code
  * spring.config.import}. By default Spring Boot also reads application.yaml from the working
- * directory. Settings can name programs to run, so a file planted there could execute code.
+ * directory. Settings can specify programs to run, so a file planted there could execute code.
  */
 public final class SettingsFiles implements EnvironmentPostProcessor, Ordered {
   private static final String LOCATION = "spring.config.location";
@@ -66,9 +66,9 @@ public final class SettingsFiles implements EnvironmentPostProcessor, Ordered {
   }
 
   /**
-   * Refuses configuration files that other users can change, before any setting takes effect. It
-   * checks the files that were actually read, because Spring Boot also loads the profile variants
-   * of a named file, such as settings-default.yaml.
+   * Rejects configuration files that other users can modify, before any setting takes effect. It
+   * checks the files that were actually read, because Spring Boot also loads profile-specific
+   * variants such as settings-default.yaml.
    */
   static final class OwnerCheck implements EnvironmentPostProcessor, Ordered {
     @Override

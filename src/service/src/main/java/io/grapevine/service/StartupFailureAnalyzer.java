@@ -31,7 +31,7 @@ final class StartupFailureAnalyzer implements FailureAnalyzer {
           switch (cause) {
             case StartupException _, KeyFileException _, StoreException _ -> cause.getMessage();
             case PortInUseException taken ->
-                "HTTP port %s is in use. Stop the process that has it, or choose another one, such as --server.port=%s."
+                "HTTP port %s is in use. Stop the process that uses it, or choose another port, such as --server.port=%s."
                     .formatted(taken.getPort(), taken.getPort() + 1);
             case BindException setting -> wrongValue(setting);
             case java.net.BindException address ->
@@ -39,7 +39,7 @@ final class StartupFailureAnalyzer implements FailureAnalyzer {
                     .formatted(address.getMessage());
             // The exception's message quotes the line, which may contain a secret.
             case MarkedYAMLException syntax ->
-                "A file with settings is not valid YAML in line %s: %s"
+                "A configuration file is not valid YAML in line %s: %s"
                     .formatted(syntax.getProblemMark().getLine() + 1, syntax.getProblem());
             case JsonParseException _ -> "SPRING_APPLICATION_JSON is not a JSON object.";
             default -> null;

@@ -17,21 +17,25 @@ import org.springframework.boot.context.event.ApplicationReadyEvent;
 import org.springframework.context.event.EventListener;
 
 /**
- * Tells the owner of a machine why it gets no jobs. Each warning is logged when it begins to hold.
+ * Logs why this worker receives no jobs. Each warning is logged once, when its condition first
+ * occurs.
  */
 final class WorkerWarnings implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(WorkerWarnings.class);
 
-  /** The looks after which a requester is missed. One would have announced itself by then. */
-  private static final int MAX_LOOKS = 4;
+  /**
+   * Number of consecutive checks without a requester before a warning is logged. Any running
+   * requester would have announced itself by then.
+   */
+  private static final int CHECKS_BEFORE_WARNING = 4;
 
   private final PeriodicTask task =
-      PeriodicTask.every(Duration.ofSeconds(5), "grapevine-worker-warnings", this::look);
+      PeriodicTask.every(Duration.ofSeconds(5), "grapevine-worker-warnings", this::check);
   private final CoordinationService service;
   private final NetworkMembers members;
   private final PeerProperties properties;
   private List<WorkType> forbidden = List.of();
-  private long looksAlone;
+  private long checksWithoutRequester;
 
   WorkerWarnings(CoordinationService service, NetworkMembers members, PeerProperties properties) {
     this.service = service;
@@ -45,20 +49,20 @@ final class WorkerWarnings implements AutoCloseable {
     task.wake();
   }
 
-  private void look() {
+  private void check() {
     List<KnownPeer> peers = service.workers();
     peers.stream().filter(KnownPeer::self).forEach(self -> checkTypes(self.announcement()));
     if (properties.roles().contains(Role.REQUESTER)
         || peers.stream()
             .anyMatch(it -> it.announcement().capabilities().contains(Announcement.LEDGER))) {
-      if (looksAlone >= MAX_LOOKS) {
+      if (checksWithoutRequester >= CHECKS_BEFORE_WARNING) {
         LOG.info("This worker has found a requester");
       }
-      looksAlone = 0;
-    } else if (++looksAlone == MAX_LOOKS) {
+      checksWithoutRequester = 0;
+    } else if (++checksWithoutRequester == CHECKS_BEFORE_WARNING) {
       LOG.warn(
-          "This worker hears no requester, so it gets no jobs. It keeps trying. To find the cause,"
-              + " run: grapevine doctor");
+          "This worker has not found a requester, so it is not receiving jobs. It will keep trying."
+              + " To find the cause, run: grapevine doctor");
     }
   }
 
@@ -67,8 +71,8 @@ final class WorkerWarnings implements AutoCloseable {
     List<WorkType> now = own.workTypes().stream().filter(type -> !rights.allows(type)).toList();
     if (!forbidden.containsAll(now)) {
       LOG.warn(
-          "This machine was invited for {}, so it gets no jobs of {}. An administrator can change"
-              + " that with: grapevine allow",
+          "This machine was invited for {}, so it will not receive jobs of the work types {}. An"
+              + " administrator can change that with: grapevine allow",
           rights.types(),
           now);
     }

@@ -1,8 +1,7 @@
 /**
- * Turns a peer into Grapevine's own service. {@link io.grapevine.service.GrapevineService} starts
- * it. {@link io.grapevine.service.ServiceConfiguration} and the hooks in {@code
- * META-INF/spring.factories} may change the whole process, which a peer inside another application
- * never does.
+ * Runs a peer as a standalone service, started by {@link io.grapevine.service.GrapevineService}.
+ * {@link io.grapevine.service.ServiceConfiguration} and the hooks in {@code
+ * META-INF/spring.factories} may change process-wide state, which an embedded peer never does.
  */
 @NullMarked
 package io.grapevine.service;

@@ -1,10 +1,10 @@
-// A plugin of Swagger UI for the document of the work types. SwaggerUiConfiguration appends it to the page's script.
+// A Swagger UI plugin for the OpenAPI document of the work types. SwaggerUiConfiguration appends it to the page's script.
 
-/** That document needs a key, so it is fetched again after Authorize. */
+/** The work types document requires an API key, so the plugin fetches it again after the user clicks Authorize. */
 window.workTypesPlugin = system => {
   const isWorkTypes = url => new URL(url, location.href).href === new URL('../v3/api-docs/work-types', location.href).href;
 
-  /** Swagger UI has no Authorize button without a document. */
+  /** A placeholder document, because Swagger UI shows no Authorize button without one. */
   const standIn = description => ({
     openapi: '3.1.0',
     info: { title: 'Work types', version: '1', description },
@@ -18,8 +18,8 @@ window.workTypesPlugin = system => {
     const key = system.authSelectors.authorized()?.getIn(['key', 'value']);
     const answer = await fetch(url, { headers: key ? { Authorization: `Bearer ${key}` } : {} }).catch(() => null);
     const advice = [401, 403].includes(answer?.status)
-      ? 'To see the work types, press Authorize, and enter a key that has the right to read.'
-      : 'The peer has not listed its work types. Check that it runs, and reload this page.';
+      ? 'To see the work types, press Authorize, and enter a key with read access.'
+      : 'The work types could not be loaded. Check that the peer is running, and reload this page.';
     const text = answer?.ok ? await answer.text() : JSON.stringify(standIn(advice));
     if (number === latest && isWorkTypes(system.specSelectors.url())) {
       system.specActions.updateLoadingStatus('success');
@@ -34,10 +34,10 @@ window.workTypesPlugin = system => {
       load(system.specSelectors.url());
     }
   };
-  // Swagger UI would forget the key when another document is chosen, but both are of this peer.
+  // Keep the API key when the user switches documents, since both belong to this peer.
   const restoreAuthorization = () => () => {};
 
-  /** A list of files starts with one chooser. */
+  /** Returns a field's initial value. A list of files starts with one file input. */
   const blank = field => field.default ?? (field.items ? (field.items.format === 'binary' ? [''] : []) : '');
 
   /** Swagger UI would fill a form with samples such as "string" and 0, which would replace the handler's defaults. */
@@ -55,8 +55,8 @@ window.workTypesPlugin = system => {
   };
 
   /**
-   * Swagger UI takes a list of one text for JSON, and would send an object's members as fields of their own. An empty
-   * element prevents that, and mendRequest drops it again.
+   * Swagger UI parses a single-element string array as JSON, and would send an object's members as separate fields. Appending an empty
+   * element prevents that, and fixRequest removes it again.
    */
   const keepingLists = usual => request => {
     if (request.requestContentType === 'multipart/form-data' && isWorkTypes(system.specSelectors.url())) {
@@ -81,13 +81,13 @@ window.workTypesPlugin = system => {
   };
 };
 
-window.mendRequest = request => {
-  // A raw body would lose the name of its file, from which many programs take the format.
+window.fixRequest = request => {
+  // Send the file name with a raw body, because many programs infer the format from it.
   if (request.body instanceof File) {
     const name = encodeURIComponent(request.body.name).replace(/['()*]/g, it => `%${it.charCodeAt(0).toString(16)}`);
     request.headers['Content-Disposition'] = `attachment; filename*=UTF-8''${name}`;
   }
-  // Swagger UI sends a field that was left empty as an empty text, which would replace its default.
+  // Drop empty fields. Swagger UI sends them as empty strings, which would override their defaults.
   if (request.body instanceof FormData) {
     const filled = [...request.body].filter(([, value]) => value !== '');
     for (const name of new Set(request.body.keys())) {

@@ -138,7 +138,7 @@ class CallbackSenderTest {
     await().atMost(PATIENCE).until(() -> sender.attemptsEndingAs(State.PENDING) == 2);
 
     assertThat(log.getAll())
-        .containsOnlyOnce("will be repeated. The receiver answered with status 500.");
+        .containsOnlyOnce("will be retried. The receiver answered with status 500.");
   }
 
   @Test
@@ -169,7 +169,7 @@ class CallbackSenderTest {
       finish(1, receiver.url());
 
       assertThat(awaitStatus(1, status -> status.lastError() != null).lastError())
-          .contains("307", "no redirect");
+          .contains("307", "Redirects are not followed");
       assertThat(other.requests()).isEmpty();
     }
   }

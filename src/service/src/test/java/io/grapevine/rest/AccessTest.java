@@ -62,7 +62,7 @@ class AccessTest extends RestTest {
 
     String[] token = bearer(json(post(TOKENS, "", code)).path("token").asString());
 
-    assertThat(post(TOKENS, "", code).body()).contains("used already");
+    assertThat(post(TOKENS, "", code).body()).contains("already been used");
     assertThat(get("/api/v1/session", token).body()).contains("operator", "admin");
     assertThat(send(to(TOKENS).headers(token).DELETE()).statusCode()).isEqualTo(204);
     assertThat(get("/api/v1/session", token).statusCode()).isEqualTo(401);
@@ -86,7 +86,7 @@ class AccessTest extends RestTest {
     HttpResponse<String> answer = submit(ECHO, "Authorization", "Bearer " + READER);
 
     assertThat(problem(answer, 403, "right-missing", "Right is missing").path("detail").asString())
-        .contains("the right submit", "'reader'");
+        .contains("the submit right", "'reader'");
     assertThat(submit(ECHO, "Authorization", "Bearer " + CLIENT_KEY).statusCode()).isEqualTo(202);
     assertThat(service.requests().getFirst().client()).isEqualTo("client");
   }

@@ -589,7 +589,7 @@ class FilesTest {
     assertThat(tree.at("/failure/stackTrace").asString()).isEqualTo("in line 7");
     assertThat(tree.at("/failure/detail").asString())
         .contains(
-            "child 1 of child 2 (scene.txt), a job of the type reject on "
+            "child 1 of child 2 (scene.txt), a job of type reject on "
                 + part.path("workerName").asString());
     JsonNode listed =
         answer(get("jobs?type=split&parent=" + tree.path("id").asString()), 200, "JobPage")

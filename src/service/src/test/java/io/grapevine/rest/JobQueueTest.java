@@ -122,7 +122,7 @@ class JobQueueTest {
 
     JsonNode listed = get("jobs?status=SCHEDULED,QUEUED&label=test=listed", "JobPage");
     assertThat(text(listed, "/items/0/status")).isEqualTo("SCHEDULED");
-    assertThat(text(listed, "/items/0/waitsFor")).startsWith("It starts at its time");
+    assertThat(text(listed, "/items/0/waitsFor")).startsWith("Scheduled for");
     cancel(id);
     awaitStatus(id, "CANCELLED");
   }
@@ -515,9 +515,9 @@ class JobQueueTest {
   void pausedTypeSaysUntilWhen() {
     String job = "{'type':'limited','payload':1}";
     String refused = text(call(ADA, "POST", "jobs", job, 202), "/id");
-    awaitReason(refused, "A limit has paused `limited` until 2");
+    awaitReason(refused, "A rate limit has paused `limited` until 2");
     String behind = text(call(ADA, "POST", "jobs", job, 202), "/id");
-    awaitReason(behind, "A limit has paused `limited` until 2");
+    awaitReason(behind, "A rate limit has paused `limited` until 2");
 
     cancel(refused);
 
@@ -530,7 +530,7 @@ class JobQueueTest {
     String patient = text(call(ADA, "POST", "jobs", "{'type':'ehco','payload':1}", 202), "/id");
     String hasty = "{'type':'ehco','payload':1,'timeout':'1s'}";
 
-    awaitReason(patient, "No machine does `ehco`");
+    awaitReason(patient, "No machine offers `ehco`");
     awaitStatus(text(call(ADA, "POST", "jobs", hasty, 202), "/id"), "REFUSED");
     assertThat(text(get("jobs/" + patient, "Job"), "/timeout")).isEqualTo("PT8760H");
   }

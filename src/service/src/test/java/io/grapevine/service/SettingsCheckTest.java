@@ -103,11 +103,11 @@ public class SettingsCheckTest {
 
   @ParameterizedTest
   @CsvSource({
-    "grapevine.worker.processor, grapevine.worker has processors",
-    "grapevine.nmae, grapevine has name",
-    "grapevine.worker, grapevine has name",
+    "grapevine.worker.processor, under grapevine.worker are processors",
+    "grapevine.nmae, under grapevine are name",
+    "grapevine.worker, under grapevine are name",
     "grapevine.storage.pasword, password",
-    "grapevine.http.endpoints.resize.timout, has url",
+    "grapevine.http.endpoints.resize.timout, are url",
     "grapevine.worker.processors.max, settings.md",
     "grapevine.job.max-timeout, settings.md",
     "grapevin.worker.processors, settings.md",
@@ -210,13 +210,13 @@ public class SettingsCheckTest {
   void settingsThatContradictEachOtherAreBothNamed() {
     assertThat(mistakes("grapevine.network.open=true", "grapevine.network.key-file=swarm.key"))
         .contains("grapevine.network.open")
-        .contains("key-file", "keep only one");
+        .contains("key-file", "set only one");
   }
 
   @Test
   void misplacedKeyIsNotShown() {
     assertThat(mistakes("grapevine.access.keys.nas=0123456789abcdefghij"))
-        .contains("grapevine.access.keys.nas has named values")
+        .contains("grapevine.access.keys.nas is a map")
         .doesNotContain("0123456789");
     assertThat(mistakes("grapevine.access.keys.nas.key=0123456789"))
         .contains("at least 16")
@@ -295,6 +295,11 @@ public class SettingsCheckTest {
   void portMappingIsRefusedWithAdviceUnlessItIsOff() {
     assertThat(mistakes("grapevine.network.port-mapping=true")).contains("removed", "your router");
     assertThat(mistakes("grapevine.network.port-mapping=false")).isEmpty();
+  }
+
+  @Test
+  void scraperBrowserIsRefusedWithAdvice() {
+    assertThat(mistakes("grapevine.web-scrape.browser=chromium")).contains("removed", "renders");
   }
 
   @Test

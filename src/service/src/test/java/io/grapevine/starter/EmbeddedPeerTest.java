@@ -302,7 +302,7 @@ class EmbeddedPeerTest {
 
       JobId id = jobs.submit(UNSERVED, 1);
       HttpRequest.Builder read = HttpRequest.newBuilder(URI.create(api + "/" + id));
-      assertThat(send(read)).contains("\"status\":404", "Ask its requester");
+      assertThat(send(read)).contains("\"status\":404", "Send the request to its requester");
       jobs.cancel(id);
       await()
           .atMost(PATIENCE)

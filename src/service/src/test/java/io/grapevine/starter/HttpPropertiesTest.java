@@ -66,7 +66,7 @@ class HttpPropertiesTest {
   void nameThatIsNoWorkTypeIsNamed() {
     assertThatThrownBy(() -> endpoints(Map.of(), Map.of(ENDPOINTS + ".word_count", "http://a/")))
         .rootCause()
-        .hasMessageContaining("holds the name 'word_count'");
+        .hasMessageContaining("has the invalid name 'word_count'");
   }
 
   @Test

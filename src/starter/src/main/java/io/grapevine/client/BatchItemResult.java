@@ -3,18 +3,18 @@ package io.grapevine.client;
 import java.util.Optional;
 import org.springframework.core.ParameterizedTypeReference;
 
-/** How one item of a batch has ended. */
+/** The outcome of one item in a batch. */
 public interface BatchItemResult {
-  /** The place of its payload in the batch, from 0. */
+  /** The zero-based index of the item's payload in the batch. */
   int index();
 
-  /** Why it has not succeeded, as a sentence. */
+  /** A sentence that explains why the item failed; empty if it succeeded. */
   Optional<String> failure();
 
   /**
    * Reads the result as {@link JobResult#as} does.
    *
-   * @throws IllegalStateException if the item has no result in JSON
+   * @throws IllegalStateException if the item has no JSON result
    */
   default <T> T as(Class<T> type) {
     return as(ParameterizedTypeReference.<T>forType(type));

@@ -5,7 +5,8 @@ import java.time.Instant;
 import java.time.ZoneId;
 
 /**
- * A job or batch with its options, which {@link #submit} hands to the peer. For one thread.
+ * A builder for a job or batch and its options, which {@link #submit} sends to the peer. Not
+ * thread-safe.
  *
  * {@snippet :
  * jobs.job("reminder", visit)
@@ -19,7 +20,9 @@ import java.time.ZoneId;
  * #submit}.
  */
 public interface JobBuilder {
-  /** While jobs of all priorities wait, these get six, three and one of ten starts. */
+  /**
+   * A job's priority. When jobs of all three priorities are waiting, they start in the ratio 6:3:1.
+   */
   enum Priority {
     HIGH,
     NORMAL,
@@ -28,9 +31,9 @@ public interface JobBuilder {
 
   /** How a worker is chosen. */
   enum Policy {
-    /** The one that is expected to finish first. */
+    /** Chooses the worker that is expected to finish first. */
     SOONEST,
-    /** The one that has done the least work lately. */
+    /** Chooses the worker that has recently done the least work. */
     FAIR
   }
 
@@ -38,92 +41,102 @@ public interface JobBuilder {
   enum Comparison {
     EQUALS,
     DIFFERS,
-    /** It is among the values, which are separated by commas. */
+    /** The attribute is one of the given comma-separated values. */
     ONE_OF,
-    /** It is a list with commas that has the value. */
+    /** The attribute is a comma-separated list that contains the value. */
     CONTAINS,
     AT_LEAST,
     AT_MOST,
-    /** The job reserves so much of it while it runs. */
+    /** The job reserves the given amount of the attribute while it runs. */
     USES
   }
 
-  /** The job starts no earlier than this. A time in the past means now. */
+  /** Sets the earliest start time. A time in the past means now. */
   JobBuilder runAt(Instant time);
 
-  /** The job starts no earlier than this long after {@link #submit}. */
+  /** Sets the minimum delay between {@link #submit} and the job's start. */
   JobBuilder delay(Duration delay);
 
-  /** The job starts when these jobs or batches have succeeded, and is cancelled if one does not. */
+  /**
+   * Starts the job after these jobs or batches have succeeded, and cancels it if any of them does
+   * not.
+   */
   JobBuilder after(JobId... predecessors);
 
-  /** The job starts when these jobs or batches have ended, with whatever outcome. */
+  /** Starts the job after these jobs or batches have finished, regardless of their outcome. */
   JobBuilder afterAny(JobId... predecessors);
 
   /**
-   * While a job of this type and key has not started, a further submission creates nothing and
-   * gives that job's id. In a transaction the duplicate gets an id of its own, and is cancelled
-   * after the commit. A job with predecessors cannot have a unique key.
+   * Deduplicates waiting jobs. If a job with the same type and key has not started yet, a
+   * submission creates nothing and returns that job's id. Inside a transaction, the duplicate gets
+   * its own id and is cancelled after the commit. A job with predecessors cannot have a unique key.
    *
    * @param key a key of 1 to 255 characters
    */
   JobBuilder uniqueKey(String key);
 
-  /** Jobs with this key run one at a time, in the order of their submission. */
+  /** Runs jobs with this key one at a time, in submission order. */
   JobBuilder concurrencyKey(String key);
 
-  /** At most so many jobs with this key run at once. */
+  /** Runs at most {@code limit} jobs with this key concurrently. */
   JobBuilder concurrencyKey(String key, int limit);
 
   /**
-   * How often the job may be started: at most 25 times, and by default as {@link
-   * JobHandler#maxAttempts} says.
+   * Sets the maximum number of attempts, up to 25. The default is {@link JobHandler#maxAttempts}.
    */
   JobBuilder maxAttempts(int attempts);
 
-  /** The pause before the second attempt, which doubles for each further one up to a limit. */
+  /**
+   * Sets the delay between attempts, which starts at {@code initial} and doubles up to {@code max}.
+   */
   JobBuilder backoff(Duration initial, Duration max);
 
-  /** The job is not tried again once it has started, even if its worker dies. */
+  /** Prevents any retry once the job has started, even if its worker dies. */
   JobBuilder atMostOnce();
 
-  /** The time from when the job first becomes due to its end; by default a year. */
+  /**
+   * Sets the time limit for the entire job, measured from when it first becomes due. The default is
+   * one year.
+   */
   JobBuilder timeout(Duration timeout);
 
-  /** The time for one attempt; by default ten minutes, or no limit if the job has a timeout. */
+  /**
+   * Sets the time limit for each attempt. The default is ten minutes, or no limit if the job has a
+   * timeout.
+   */
   JobBuilder attemptTimeout(Duration timeout);
 
-  /** Jobs with a higher priority leave the queue first. */
+  /** Sets the priority. Jobs with a higher priority leave the queue first. */
   JobBuilder priority(Priority priority);
 
   /**
-   * Only a worker whose attribute meets this condition may do the job. A job has at most 16
+   * Restricts the job to workers whose attribute meets this condition. A job can have at most 16
    * conditions.
    */
   JobBuilder require(String attribute, Comparison is, String value);
 
-  /** A worker whose attribute meets this condition is preferred. */
+  /** Prefers workers whose attribute meets this condition. */
   JobBuilder prefer(String attribute, Comparison is, String value);
 
-  /** Only the peers with these ids may do the job. */
+  /** Restricts the job to the peers with these ids. */
   JobBuilder workers(String... peerIds);
 
-  /** The peer with this id gets the job if it has a free slot. */
+  /** Prefers the peer with this id, if it has a free slot. */
   JobBuilder preferredWorker(String peerId);
 
-  /** These clients of the REST API may read and cancel the job. */
+  /** Allows these REST API clients to read and cancel the job. */
   JobBuilder readers(String... clients);
 
-  /** How the worker is chosen; by default it is the one that is expected to finish first. */
+  /** Sets how the worker is chosen. The default is the worker that is expected to finish first. */
   JobBuilder policy(Policy policy);
 
-  /** Adds a label, by which the service can list jobs. A job has at most 32. */
+  /** Adds a label by which jobs can be filtered. A job can have at most 32 labels. */
   JobBuilder label(String name, String value);
 
   /**
-   * Repeating the request with the same key gives the id of the first job. Applications with the
-   * same {@code spring.application.name} share their keys. Of two open transactions with one key,
-   * only one gets a job that runs.
+   * Makes the submission idempotent: repeating it with the same key returns the first job's id.
+   * Applications with the same {@code spring.application.name} share their keys. If two concurrent
+   * transactions use the same key, only one of their jobs runs.
    *
    * @param key a key of 1 to 255 characters
    */
@@ -133,12 +146,12 @@ public interface JobBuilder {
   JobId submit();
 
   /**
-   * Stores a schedule that submits this job at each tick, in place of one with the same name. That
-   * is not part of the caller's transaction.
+   * Creates or replaces a schedule that submits this job at each tick. This does not participate in
+   * the caller's transaction.
    *
    * @param name a name of 1 to 63 letters, digits and {@code . _ -}
    * @param cron a cron expression, as in {@link JobHandler#cron}
-   * @throws JobRejectedException if the job has an option that decides when it runs
+   * @throws JobRejectedException if the job has an option that controls when it runs
    */
   void schedule(String name, String cron, ZoneId zone);
 }

@@ -16,56 +16,60 @@ import org.jspecify.annotations.Nullable;
  * Quote quote = jobs.await(id, Duration.ofSeconds(10)).as(Quote.class);
  * }
  *
- * <p>A job runs on whichever worker of the network is expected to deliver first, which may be this
+ * <p>A job runs on whichever worker in the network is expected to finish first, which may be this
  * application. An accepted job survives a restart, so its id can be stored and used later.
  *
- * <p>The client knows the jobs in the store of its own peer. It does not ask other peers for
- * theirs. If the store cannot be read, its methods throw {@link JobStoreException}.
+ * <p>The client sees only the jobs in its own peer's store, and does not query other peers. Its
+ * methods throw {@link JobStoreException} if the store cannot be read.
  */
 public interface JobClient {
 
   /**
    * Submits a job with the default options, and returns its id.
    *
-   * <p>In a transaction of the application's {@code DataSource}, the job exists if and only if that
-   * transaction commits, and it starts after the commit. Otherwise this returns as soon as the job
-   * is stored.
+   * <p>Inside a transaction on the application's {@code DataSource}, the job exists if and only if
+   * that transaction commits, and it starts after the commit. Otherwise this method returns as soon
+   * as the job is stored.
    *
-   * @param type the name of a work type, which this application need not have itself
-   * @param payload an object that is written as JSON, with the application's mapper
-   * @throws JobRejectedException if the peer does not accept the job; it says whether to retry
-   * @throws IllegalArgumentException if the type is malformed, or the payload cannot be written
-   * @throws IllegalStateException if the transaction is read-only, or the outbox has no table
+   * @param type the name of a work type; this application does not need a handler for it
+   * @param payload an object that is serialized to JSON with the application's mapper
+   * @throws JobRejectedException if the peer rejects the job; the exception indicates whether to
+   *     retry
+   * @throws IllegalArgumentException if the type is malformed, or the payload cannot be serialized
+   * @throws IllegalStateException if the transaction is read-only, or the outbox table is missing
    */
   default JobId submit(String type, @Nullable Object payload) {
     return job(type, payload).submit();
   }
 
-  /** Begins a job with options. Type and payload are those of {@link #submit}. */
+  /**
+   * Returns a builder for a job with options. The parameters are the same as for {@link #submit}.
+   */
   JobBuilder job(String type, @Nullable Object payload);
 
   /**
-   * Begins a batch, in which the handler runs once for each payload. A batch is stored as one job,
-   * and is much faster than a job for each. It fails if an item fails; see {@link #items}.
+   * Returns a builder for a batch, which runs the handler once per payload. A batch is stored as
+   * one job, and is much faster than one job per payload. It fails if any item fails; see {@link
+   * #items}.
    */
   JobBuilder batch(String type, Iterable<?> payloads);
 
   /**
-   * Begins a job whose payload is the result of another one, and which is cancelled if that does
-   * not succeed.
+   * Returns a builder for a job whose payload is the result of {@code source}. The job is cancelled
+   * if {@code source} does not succeed.
    */
   JobBuilder pipe(JobId source, String type);
 
   /**
-   * Returns the items of a batch that have ended so far, in the order of their payloads.
+   * Returns the items of a batch that have finished so far, in payload order.
    *
    * @throws java.util.NoSuchElementException if there is no such batch
    */
   List<BatchItemResult> items(JobId batch);
 
   /**
-   * Returns the current state of a job, with its attempts and outcome. It is empty if the job is
-   * unknown, or has not left the outbox yet.
+   * Returns the current state of a job, including its attempts and outcome. Returns empty if the
+   * job is unknown or still in the outbox.
    */
   Optional<JobInfo> find(JobId id);
 
@@ -85,49 +89,52 @@ public interface JobClient {
    * @throws JobFailedException if the job ends without a result
    * @throws TimeoutException if the job is still unfinished after the limit; the job continues
    * @throws java.util.NoSuchElementException if the job is unknown or was deleted
-   * @throws IllegalStateException if the application stops first, or if the job is part of the
-   *     caller's open transaction, so that it cannot start
+   * @throws IllegalStateException if the application stops first, or if the job was submitted in
+   *     the caller's open transaction and therefore cannot start yet
    */
   JobResult await(JobId id, Duration limit) throws InterruptedException, TimeoutException;
 
   /**
-   * Cancels a job, and waits until its outcome is stored. A job that is just finishing may still
-   * succeed. If the store fails or needs more than eight seconds, a runtime exception says so, and
-   * the call can be repeated.
+   * Cancels a job, and waits until its outcome is stored. A job that is about to finish may still
+   * succeed. If the store fails or takes more than eight seconds, this throws a runtime exception
+   * and can safely be retried.
    *
-   * @return false if the job has ended already, or if {@link #find} does not know it
+   * @return false if the job has already finished, or if {@link #find} does not find it
    */
   boolean cancel(JobId id);
 
   /**
-   * Submits jobs in one commit, or with the caller's transaction, and returns their ids in order.
+   * Submits jobs in a single commit, or in the caller's transaction, and returns their ids in
+   * order.
    *
-   * @param jobs at most 1 000 jobs, from {@link #job}, and without idempotency keys
-   * @throws JobRejectedException if one is not accepted; outside a transaction, none is stored then
+   * @param jobs at most 1 000 builders from {@link #job}, without idempotency keys
+   * @throws JobRejectedException if any job is rejected; outside a transaction, no job is stored in
+   *     that case
    */
   List<JobId> submitAll(List<JobBuilder> jobs);
 
-  /** Begins a selection of jobs, to list, retry or cancel them. */
+  /** Returns a new selection, with which jobs can be listed, retried, cancelled or deleted. */
   JobSelection select();
 
   /**
-   * Makes a new job with the payload and the options of one that has ended without success. It
-   * waits for the retries of its predecessors. Repeating the call gives the same job. Like all
-   * calls below, this is not part of the caller's transaction.
+   * Creates a new job with the payload and options of a job that finished without success. If the
+   * job's predecessors were retried too, the new job waits for those retries. Repeating the call
+   * returns the same job. Like all the methods below, this does not participate in the caller's
+   * transaction.
    *
-   * @throws JobRejectedException if the job cannot be retried; it says why
+   * @throws JobRejectedException if the job cannot be retried; the message gives the reason
    * @throws java.util.NoSuchElementException if the job is unknown
    */
   JobId retry(JobId id);
 
   /**
-   * Ends the delay of a job, or the pause before its next attempt. Returns false if the job runs,
-   * has ended or is unknown.
+   * Skips a job's remaining delay, or the backoff before its next attempt. Returns false if the job
+   * is running, finished or unknown.
    */
   boolean runNow(JobId id);
 
   /**
-   * Deletes a finished job with its payload, result and log. Its idempotency key keeps its effect.
+   * Deletes a finished job with its payload, result and log. Its idempotency key remains in effect.
    *
    * @return false if there is no such job
    * @throws IllegalStateException if the job is unfinished or a child, or if a successor still
@@ -136,16 +143,16 @@ public interface JobClient {
   boolean delete(JobId id);
 
   /**
-   * Starts no more jobs of a type, at any instance on this store, until {@link #resume}. They do
-   * not expire meanwhile.
+   * Stops starting jobs of a type, on all instances that share this store, until {@link #resume} is
+   * called. The jobs do not expire while paused.
    */
   void pause(String type);
 
   void resume(String type);
 
   /**
-   * Lets at most so many attempts of a type start in any period, at all instances on this store
-   * together.
+   * Limits how many attempts of a type may start per period, across all instances that share this
+   * store.
    *
    * @param period the length of the period, from 100 ms to 366 days
    */
@@ -154,28 +161,28 @@ public interface JobClient {
   void removeRateLimit(String type);
 
   /**
-   * The schedules of this application, in the order of their names. {@link JobBuilder#schedule}
-   * adds one.
+   * Returns this application's schedules, sorted by name. Use {@link JobBuilder#schedule} to add
+   * one.
    */
   List<ScheduleInfo> schedules();
 
   /**
-   * Begins or ends the pause of a schedule, which also outlasts deployments.
+   * Pauses or resumes a schedule. The paused state survives deployments.
    *
    * @throws java.util.NoSuchElementException if there is no such schedule
    */
   void setSchedulePaused(String name, boolean paused);
 
   /**
-   * Makes the job of a schedule now; empty if its previous one is unfinished.
+   * Submits a schedule's job immediately. Returns empty if the previous job has not finished.
    *
    * @throws java.util.NoSuchElementException if there is no such schedule
    */
   Optional<JobId> runSchedule(String name);
 
   /**
-   * Deletes a schedule, if it exists. One that a {@link JobHandler} declares comes back, so pause
-   * that instead.
+   * Deletes a schedule, if it exists. A schedule declared by a {@link JobHandler} is recreated
+   * automatically, so pause it instead.
    */
   void deleteSchedule(String name);
 }

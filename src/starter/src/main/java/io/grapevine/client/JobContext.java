@@ -4,28 +4,30 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 
-/** The job that a {@link JobHandler} method runs. It is thread-safe. */
+/** The job that a {@link JobHandler} method is running. Thread-safe. */
 public interface JobContext {
   /**
-   * The id stays the same in all attempts, so it makes a good idempotency key for other services.
+   * The job's id. It is the same in all attempts, so it makes a good idempotency key for other
+   * services.
    */
   JobId id();
 
-  /** The name of the handler. */
+  /** The job's work type. */
   String type();
 
   /** The labels with which the job was submitted. */
   Map<String, String> labels();
 
-  /** The number of this attempt, from 1. */
+  /** The number of this attempt, starting at 1. */
   int attempt();
 
   /** The time until the handler is interrupted, never negative. */
   Duration timeLeft();
 
   /**
-   * Whether the run has been stopped. Only a handler that computes without blocking needs to ask.
-   * One that gives up must throw, since a normal return after its timeout is a success.
+   * Whether this run has been cancelled. Only a handler that computes without blocking needs to
+   * check this. A handler that stops early must throw, because a normal return counts as success
+   * even after the timeout.
    */
   boolean isCancelled();
 
@@ -37,12 +39,12 @@ public interface JobContext {
    */
   void progress(int percent, String message);
 
-  /** Adds a line to the job's log, of which the last 64 KiB of each attempt are stored. */
+  /** Appends a line to the job's log. The last 64 KiB of each attempt are stored. */
   void log(String line);
 
   /**
-   * A folder for the files of this attempt. It is deleted when the result, which may have {@link
-   * Path}s in it, has been read.
+   * A working folder for this attempt. It is deleted after the result has been read, so the result
+   * may contain {@link Path}s to files in it.
    */
   Path folder();
 }

@@ -1,6 +1,6 @@
 package io.grapevine.client;
 
-/** A job has not succeeded: it failed, was refused or cancelled, or has expired. */
+/** Thrown when a job did not succeed because it failed, expired, or was refused or cancelled. */
 public final class JobFailedException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
@@ -10,7 +10,7 @@ public final class JobFailedException extends RuntimeException {
     this(job, "");
   }
 
-  /** An exception with further lines, such as those about the failed part of a tree. */
+  /** Creates an exception with details appended to its message, such as which child job failed. */
   public JobFailedException(JobInfo job, String details) {
     super(
         "Job %s ended as %s: %s%s"

@@ -7,22 +7,23 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Makes a method of a bean the handler of a work type.
+ * Marks a bean method as the handler for a work type.
  *
  * {@snippet :
  * @JobHandler("letter")
  * Letter write(Visit visit) { return new Letter(visit.owner()); }
  * }
  *
- * <p>The method may take the payload, a {@link JobContext}, both or neither. Payload and result are
- * JSON, by the application's mapper. A payload with {@code @Valid} or constraints is checked by the
- * application's Bean Validation. If it is unreadable or invalid, the attempt fails with {@code
- * INPUT_REJECTED} and is repeated, since another version may accept it. The method is called
- * through the bean's proxy, so {@code @Transactional} applies. It must not be private, static or
- * final, and the job ends when it returns, so it must not return a future.
+ * <p>The method may take the payload, a {@link JobContext}, both or neither. The payload and result
+ * are converted from and to JSON with the application's mapper. A payload with {@code @Valid} or
+ * constraints is checked by the application's Bean Validation. If the payload is unreadable or
+ * invalid, the attempt fails with {@code INPUT_REJECTED} and is retried, since another version may
+ * accept it. The method is called through the bean's proxy, so {@code @Transactional} applies. It
+ * must not be private, static or final. It must not return a future, because the job finishes when
+ * the method returns.
  *
- * <p>If it throws, the job is tried again while it has attempts left. A {@link WorkException} can
- * say otherwise. A job may run more than once, and several jobs run at the same time.
+ * <p>If the method throws, the job is retried while it has attempts left. Throw a {@link
+ * WorkException} to change that. A job may run more than once, and several jobs run concurrently.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
@@ -32,39 +33,40 @@ public @interface JobHandler {
   String value();
 
   /**
-   * A cron expression with five fields, or six with the seconds first. Each tick makes one job for
-   * all instances that share a store, and is skipped while the previous job is unfinished. The
-   * method then takes no payload. {@code "-"} switches the schedule off. Placeholders such as
-   * {@code ${report.cron}} are resolved, here and in the texts below.
+   * A cron expression with five fields, or six with the seconds first. Each tick creates one job
+   * across all instances that share a store, and is skipped if the previous job has not finished. A
+   * scheduled method takes no payload. {@code "-"} disables the schedule. Placeholders such as
+   * {@code ${report.cron}} are resolved here and in the string attributes below.
    *
-   * <p>The schedule fires only at a requester. An application that is only a worker runs the jobs,
-   * and logs at its start how to create the schedule.
+   * <p>The schedule fires only on a requester. A worker-only application runs the jobs, and logs at
+   * startup how to create the schedule.
    */
   String cron() default "";
 
-  /** The time zone of {@link #cron}, such as {@code Europe/Berlin}; by default that of the JVM. */
+  /** The time zone for {@link #cron}, such as {@code Europe/Berlin}. Defaults to the JVM's zone. */
   String zone() default "";
 
   /**
-   * Gives this handler so many slots of its own in each instance. By default it shares {@code
-   * grapevine.worker.slots} with the other handlers, and must not wait for other jobs.
+   * The number of slots dedicated to this handler in each instance. By default, the handler shares
+   * {@code grapevine.worker.slots} with the other handlers. In that case it must not wait for other
+   * jobs, because they may need the slot that it occupies.
    */
   int concurrency() default 0;
 
   /**
-   * How often a job may be started; by default ten times. This and the following are defaults for
-   * the jobs and schedules of this application, which a {@link JobBuilder} can override. They take
-   * precedence over the queue's defaults. In an application that is only a worker they have no
-   * effect, so it logs at its start how to set them for the queue.
+   * The maximum number of attempts, ten by default. This attribute and the following ones are
+   * defaults for this application's jobs and schedules, and a {@link JobBuilder} can override them.
+   * These attributes take precedence over the queue's defaults. They have no effect in a
+   * worker-only application, which logs at startup how to set them on the queue.
    */
   int maxAttempts() default 0;
 
   /**
-   * The pause after the first attempt, such as {@code 1m}. It doubles each time, up to six hours.
-   * The default of 20 seconds spreads ten attempts over three hours.
+   * The delay after the first attempt, such as {@code 1m}. It doubles after each attempt, up to six
+   * hours. The default of 20 seconds spreads ten attempts over three hours.
    */
   String backoff() default "";
 
-  /** The time for one attempt, such as {@code 2h}; by default ten minutes. */
+  /** The time limit for each attempt, such as {@code 2h}. Defaults to ten minutes. */
   String attemptTimeout() default "";
 }

@@ -4,12 +4,12 @@ import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonValue;
 import java.util.UUID;
 
-/** The id of a job or batch. It is a UUID of version 7, so later jobs have greater ids. */
+/** The id of a job or batch. It is a version 7 UUID, so ids sort by creation time. */
 public record JobId(@JsonValue UUID value) {
   /**
-   * Reads what {@link #toString} has written.
+   * Parses the format that {@link #toString} returns.
    *
-   * @throws IllegalArgumentException if the text is not a UUID
+   * @throws IllegalArgumentException if the string is not a UUID
    */
   @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
   public static JobId of(String text) {

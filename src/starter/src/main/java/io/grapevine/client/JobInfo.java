@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The state of a job at one moment. */
+/** A snapshot of a job's state. */
 public interface JobInfo {
   JobId id();
 
@@ -17,29 +17,29 @@ public interface JobInfo {
 
   Instant submittedAt();
 
-  /** Empty until the job is over. */
+  /** When the job finished; empty until then. */
   Optional<Instant> finishedAt();
 
-  /** The attempts that have started, the oldest first. */
+  /** The attempts that have started, oldest first. */
   List<Attempt> attempts();
 
-  /** Why the job has ended without success, as a sentence. */
+  /** A sentence that explains why the job finished without success; otherwise empty. */
   Optional<String> failure();
 
   /** One run of the job. */
   interface Attempt {
-    /** The name of the machine. */
+    /** The name of the machine that ran the attempt. */
     String worker();
 
     Instant startedAt();
 
-    /** Empty while it runs. */
+    /** When the attempt ended; empty while it is running. */
     Optional<Instant> endedAt();
 
-    /** What went wrong; an empty text if nothing did. */
+    /** A description of the error, or an empty string if there was none. */
     String detail();
 
-    /** The stack trace of what the handler has thrown, with its causes. A long one is shortened. */
+    /** The stack trace of the handler's exception, including causes. Long traces are truncated. */
     Optional<String> stackTrace();
   }
 }

@@ -4,8 +4,8 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bean that takes part in each submission and each run of a {@link JobHandler}. Several are
- * called by their {@code @Order}. For example, a tenant travels as a label:
+ * A bean that intercepts every submission and every run of a {@link JobHandler}. Interceptors are
+ * called in {@code @Order}. This example propagates a tenant as a label:
  *
  * <pre>{@code
  * public void beforeSubmit(String type, JobBuilder job) {
@@ -19,15 +19,15 @@ import org.jspecify.annotations.Nullable;
  */
 public interface JobInterceptor {
   /**
-   * Runs on the thread that submits a job or puts a schedule. It may set options, or throw to
-   * refuse. Retries and children keep the labels of their job, and the jobs of scheduled methods do
-   * not pass here.
+   * Called on the thread that submits a job or creates a schedule. It may set options, or throw to
+   * reject the job. It is not called for the jobs of scheduled methods, or for retries and
+   * children. Retries and children inherit the original job's labels.
    */
   default void beforeSubmit(String type, JobBuilder job) {}
 
   /**
-   * Surrounds one attempt on its thread, outside the method's transaction, and returns its result.
-   * {@code next} throws what the method throws.
+   * Wraps one attempt and returns its result. Runs on the handler's thread, outside the method's
+   * transaction. {@code next} propagates the method's exceptions.
    */
   default @Nullable Object aroundRun(JobContext job, Callable<@Nullable Object> next)
       throws Exception {

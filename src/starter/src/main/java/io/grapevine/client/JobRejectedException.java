@@ -4,19 +4,19 @@ import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The peer has not accepted a job. The message says why, and what to do. */
+/** Thrown when the peer rejects a job. The message explains why, and what to do. */
 public final class JobRejectedException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   /** Why a job was rejected. */
   public enum Reason {
-    /** The payload does not fit its schema, or an option is beyond the limits of this peer. */
+    /** The payload does not match its schema, or an option exceeds this peer's limits. */
     INVALID,
     /** The idempotency key was used for a different request. */
     KEY_CONFLICT,
     /** The queue is full, or the application has used up its quota. */
     OVERLOADED,
-    /** The store does not work, or the peer is stopping, or it is only a worker. */
+    /** The store is unavailable, or the peer is shutting down or is only a worker. */
     UNAVAILABLE
   }
 

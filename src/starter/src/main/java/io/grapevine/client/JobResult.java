@@ -11,11 +11,12 @@ public interface JobResult {
   String mediaType();
 
   /**
-   * Reads the result as JSON, with the mapper that payloads use. Each {@link Path} in it is a copy
-   * of a file, in a temporary folder that lasts until this process ends. Within a handler, it is
-   * below {@link JobContext#folder}.
+   * Deserializes the JSON result with the same mapper as payloads. Each {@link Path} in it points
+   * to a copy of the file in a temporary folder, which exists until this process exits. Within a
+   * handler, the copy is placed under {@link JobContext#folder}.
    *
-   * @throws tools.jackson.core.JacksonException if the result is not JSON or does not fit the type
+   * @throws tools.jackson.core.JacksonException if the result is not JSON or does not match the
+   *     type
    */
   default <T> T as(Class<T> type) {
     return as(ParameterizedTypeReference.<T>forType(type));
@@ -28,8 +29,8 @@ public interface JobResult {
   <T> T as(ParameterizedTypeReference<T> type);
 
   /**
-   * Like {@link #as(Class)}, but saves the files side by side in a new folder within this one.
-   * Files whose names collide get further folders, and nothing is overwritten.
+   * Like {@link #as(Class)}, but saves the files in a new subfolder of {@code folder}. Files with
+   * colliding names are saved in additional subfolders, so nothing is overwritten.
    *
    * @throws java.io.UncheckedIOException if a file cannot be saved
    */
@@ -44,8 +45,8 @@ public interface JobResult {
   byte[] bytes();
 
   /**
-   * Reads the bytes. For a value with files within it, those are its JSON with null in their
-   * places. The stream need not be closed.
+   * Returns a stream of the result's bytes. For a value with embedded files, this is its JSON with
+   * null in place of each file. The stream does not need to be closed.
    */
   InputStream stream();
 }

@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The jobs of this application that meet all given conditions. A batch counts as one job. For one
- * thread.
+ * Selects this application's jobs that meet all the given conditions. A batch counts as one job.
+ * Not thread-safe.
  *
  * {@snippet :
  * jobs.select().type("invoice").status(JobStatus.FAILED).retry();
@@ -14,37 +14,40 @@ import java.util.stream.Stream;
 public interface JobSelection {
   JobSelection type(String type);
 
-  /** Any of these. */
+  /** Selects jobs that have any of these statuses. */
   JobSelection status(JobStatus... statuses);
 
   JobSelection label(String name, String value);
 
   JobSelection concurrencyKey(String key);
 
-  /** The jobs, the newest first. They are read page by page, as the stream needs them. */
+  /**
+   * Returns the selected jobs, newest first. Pages are fetched lazily as the stream is consumed.
+   */
   Stream<JobInfo> stream();
 
   /**
-   * Retries the jobs that have no retry yet, the oldest first, as {@link JobClient#retry} does.
-   * Without a status, these are the ones that have failed, expired or were refused. A job that
-   * cannot be retried is left out.
+   * Retries the selected jobs that have not been retried yet, oldest first, as {@link
+   * JobClient#retry} does. If no status was specified, this applies to failed, expired and refused
+   * jobs. Jobs that cannot be retried are skipped.
    *
    * @return the new jobs
    */
   List<JobId> retry();
 
   /**
-   * Cancels the unfinished jobs, and returns their number. Their outcomes follow shortly.
+   * Cancels the selected unfinished jobs and returns their number. Their outcomes are recorded
+   * asynchronously.
    *
-   * @throws IllegalStateException if there is no condition
+   * @throws IllegalStateException if no condition was specified
    */
   long cancel();
 
   /**
-   * Deletes the finished jobs, except those whose result a successor still needs, and returns their
-   * number.
+   * Deletes the selected finished jobs, except those whose result a successor still needs, and
+   * returns their number.
    *
-   * @throws IllegalStateException if there is no condition
+   * @throws IllegalStateException if no condition was specified
    */
   long delete();
 }

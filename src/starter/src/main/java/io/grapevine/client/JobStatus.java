@@ -1,22 +1,22 @@
 package io.grapevine.client;
 
-/** Where a job stands. The last five are its possible outcomes. */
+/** The status of a job. The last five constants are final statuses. */
 public enum JobStatus {
-  /** It waits for its time, its backoff, its concurrency key or other jobs. */
+  /** The job is waiting for its start time, its backoff, its concurrency key or other jobs. */
   SCHEDULED,
-  /** It is due, and waits for a worker. */
+  /** The job is due and is waiting for a worker. */
   QUEUED,
-  /** A worker has it. */
+  /** The job has been assigned to a worker. */
   RUNNING,
   SUCCEEDED,
-  /** No worker could or would do it before its timeout. */
+  /** No worker was able or willing to run the job before its timeout. */
   REFUSED,
   FAILED,
   CANCELLED,
-  /** Its timeout has passed. */
+  /** The job's timeout has elapsed. */
   EXPIRED;
 
-  /** Whether the job is over. */
+  /** Whether a job with this status has finished. */
   public boolean isFinal() {
     return compareTo(SUCCEEDED) >= 0;
   }

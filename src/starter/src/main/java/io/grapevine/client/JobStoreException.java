@@ -1,8 +1,8 @@
 package io.grapevine.client;
 
 /**
- * The store does not work at the moment. A change may or may not have been stored, and can be
- * repeated.
+ * Thrown when the store is temporarily unavailable. The change may or may not have been stored, and
+ * can be retried.
  */
 public final class JobStoreException extends RuntimeException {
   private static final long serialVersionUID = 1L;

@@ -3,19 +3,22 @@ package io.grapevine.client;
 import java.time.Instant;
 import java.util.Optional;
 
-/** The state of a schedule at one moment. */
+/** A snapshot of a schedule's state. */
 public interface ScheduleInfo {
   String name();
 
-  /** Empty if the schedule is damaged in the store. */
+  /** The cron expression; empty if the stored schedule is corrupt. */
   Optional<String> cron();
 
-  /** Empty while the schedule is paused. */
+  /** The time of the next tick; empty while the schedule is paused. */
   Optional<Instant> nextRunAt();
 
-  /** The latest job that it has made. */
+  /** The most recent job that this schedule created. */
   Optional<JobId> lastJob();
 
-  /** How many turns have made no job, usually because the previous one was unfinished. */
+  /**
+   * The number of skipped ticks. A tick is usually skipped because the previous job has not
+   * finished.
+   */
   long skippedTurns();
 }

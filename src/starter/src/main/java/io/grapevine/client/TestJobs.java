@@ -1,11 +1,11 @@
 package io.grapevine.client;
 
-/** Lets a test skip waiting. There is a bean of this type if {@code grapevine.test} is true. */
+/** Lets a test skip job delays. This bean exists only if {@code grapevine.test} is true. */
 @FunctionalInterface
 public interface TestJobs {
   /**
-   * Makes every job due that is {@code SCHEDULED} for a time or for its backoff. Concurrency keys
-   * and predecessors still apply. Use {@link JobClient#await} to wait for the jobs.
+   * Makes all jobs due that are {@code SCHEDULED} because of a start time or a backoff. Concurrency
+   * keys and predecessors still apply. Use {@link JobClient#await} to wait for the jobs.
    */
   void makeDue();
 }

@@ -3,13 +3,14 @@ package io.grapevine.client;
 import java.time.Duration;
 
 /**
- * Lets a handler say what should follow its failure. The first one in the chain of causes decides,
- * so it may be thrown within a future. After any other exception, the job is tried again.
+ * Thrown by a handler to control whether its job is retried. The first {@code WorkException} in the
+ * cause chain applies, so it also works when wrapped, for example by a future. Any other exception
+ * causes a retry.
  */
 public final class WorkException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** What follows the failure. */
+  /** How the failure is handled. */
   public enum Kind {
     PERMANENT,
     RETRYABLE,
@@ -24,25 +25,28 @@ public final class WorkException extends RuntimeException {
     this.kind = kind;
   }
 
-  /** The job fails now, because another attempt would fail too. */
+  /**
+   * Returns an exception that fails the job without a retry, because another attempt would fail
+   * too.
+   */
   public static WorkException permanent(String message) {
     return new WorkException(Kind.PERMANENT, message);
   }
 
-  /** The job is tried again while it has attempts left. */
+  /** Returns an exception that retries the job while it has attempts left. */
   public static WorkException retryable(String message) {
     return new WorkException(Kind.RETRYABLE, message);
   }
 
   /**
-   * Nothing was done, because a service limits the rate of all such jobs. They slow down, and no
-   * attempt is used up.
+   * Returns an exception for a job that did nothing because an external service is rate-limiting
+   * it. Jobs of this type are slowed down, and the attempt does not count against the limit.
    */
   public static WorkException throttled(String message) {
     return new WorkException(Kind.THROTTLED, message);
   }
 
-  /** Sets the shortest pause before the next attempt, which may be up to a day. */
+  /** Sets the minimum delay before the next attempt, up to one day. */
   public WorkException after(Duration pause) {
     this.pause = pause;
     return this;

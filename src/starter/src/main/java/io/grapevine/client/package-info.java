@@ -1,6 +1,6 @@
 /**
- * The Java API through which an application submits jobs to the peer that runs inside it. Begin
- * with {@link io.grapevine.client.JobClient}.
+ * The Java API through which an application submits jobs to its embedded peer. Start with {@link
+ * io.grapevine.client.JobClient}.
  */
 @NullMarked
 package io.grapevine.client;

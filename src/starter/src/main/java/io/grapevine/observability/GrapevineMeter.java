@@ -25,147 +25,164 @@ import java.util.stream.Stream;
 import org.springframework.boot.convert.DurationStyle;
 
 /**
- * Every meter of Grapevine. The constant gives the name: {@code JOBS_ACTIVE} is {@code
- * grapevine.jobs.active}, and {@code grapevine_jobs_active} in Prometheus. Tags have low
+ * All of Grapevine's meters. Names are derived from the constants: {@code JOBS_ACTIVE} is {@code
+ * grapevine.jobs.active}, or {@code grapevine_jobs_active} in Prometheus. Tags have low
  * cardinality: they never contain a job id, and the numbers of work types and machines are capped.
  *
- * <p>Counters are {@linkplain #declare declared} at 0. Prometheus computes a rate from two samples,
- * so a series that is born with its first event hides that event from {@code rate()} and from
- * alerts.
+ * <p>Counters are {@linkplain #declare declared} up front at 0. Prometheus computes a rate from two
+ * samples, so a series created by its first event would hide that event from {@code rate()} and
+ * from alerts.
  */
 public enum GrapevineMeter {
   JOBS_SUBMITTED(
       COUNTER,
-      "Accepted jobs; batches and children are jobs too, with another kind",
+      "Accepted jobs, including batches and children (distinguished by the kind label)",
       "type",
       "kind"),
-  JOBS_FINISHED(COUNTER, "Jobs that ended", "type", "kind", "outcome"),
-  JOBS_ACTIVE(GAUGE, "Jobs that run"),
-  JOBS_ACTIVE_LIMIT(GAUGE, "Most jobs that run at once"),
+  JOBS_FINISHED(COUNTER, "Finished jobs", "type", "kind", "outcome"),
+  JOBS_ACTIVE(GAUGE, "Jobs currently running"),
+  JOBS_ACTIVE_LIMIT(GAUGE, "Maximum number of jobs that run concurrently"),
   JOBS_WAITING(
       GAUGE,
-      "Jobs that are due and wait for a worker. All requesters on a store"
-          + " report the same jobs, so take the maximum for each store before you sum",
+      "Due jobs waiting for a worker. All requesters on a store report the same jobs, so take the"
+          + " maximum per store before summing",
       "type",
       "store"),
   JOBS_WAITING_OLDEST_SECONDS(
       GAUGE,
-      "How long the oldest of the stored jobs that wait for a worker has been due",
+      "How long the oldest stored job that is waiting for a worker has been due",
       "type",
       "store"),
-  JOBS_RUNNING(GAUGE, "Jobs that are at a worker, or wait for their children", "type", "store"),
+  JOBS_RUNNING(GAUGE, "Jobs assigned to a worker or waiting for their children", "type", "store"),
   JOBS_DEAD(GAUGE, "Failed, expired or refused jobs that have not been retried", "type", "store"),
-  JOBS_SCHEDULED(GAUGE, "Jobs in the store that are not due yet; the same at all its requesters"),
+  JOBS_SCHEDULED(
+      GAUGE,
+      "Jobs in the store that are not due yet; all requesters on a store report the same value"),
   JOBS_DEAD_DELETED_EARLY(
       COUNTER,
       "Failed, expired or refused jobs that were deleted early, because the store had too many"),
   QUEUE_PAUSED(GAUGE, "1 while the queue of a type is paused, and otherwise 0", "type", "store"),
-  SCHEDULE_TURNS_SKIPPED(COUNTER, "Turns of schedules that have made no job"),
-  SCHEDULES_STUCK(GAUGE, "Schedules in the store that have skipped their last two turns", "store"),
+  SCHEDULE_TURNS_SKIPPED(COUNTER, "Schedule ticks that were skipped without creating a job"),
+  SCHEDULES_STUCK(GAUGE, "Schedules in the store that skipped their last two ticks", "store"),
   JOBS_RESUMED(
       COUNTER,
-      "Jobs that were resumed from the store: those of this requester (own) or of another (other)",
+      "Jobs resumed from the store, previously owned by this requester (own) or by another (other)",
       "owner"),
-  REQUESTS_REFUSED(COUNTER, "Submissions that were answered with 429 or 503", "reason"),
-  CALLBACKS_PENDING(GAUGE, "Callbacks of finished jobs that are neither delivered nor given up"),
+  REQUESTS_REFUSED(COUNTER, "Submissions rejected with 429 or 503", "reason"),
+  CALLBACKS_PENDING(
+      GAUGE, "Callbacks for finished jobs that have not yet been delivered or abandoned"),
   CALLBACK_ATTEMPTS(
       COUNTER,
-      "Attempts to deliver a callback, by its state afterwards: delivered, pending (it failed and"
-          + " is tried again) or given_up",
+      "Callback delivery attempts, by resulting state: delivered, pending (failed and will be"
+          + " retried) or given_up",
       "state"),
-  STORE_COMMITS(TIMER, "Committed groups of writes, and their duration"),
+  STORE_COMMITS(TIMER, "Group commits and their duration"),
   STORE_WRITES(COUNTER, "Committed writes"),
-  STORE_WRITES_FAILED(COUNTER, "Writes that did not become durable"),
-  STORE_WRITES_WAITING(GAUGE, "Writes that wait for the store"),
-  JOB_DURATION(TIMER, "From submission to outcome", "type", "kind", "outcome"),
+  STORE_WRITES_FAILED(COUNTER, "Writes that failed to commit"),
+  STORE_WRITES_WAITING(GAUGE, "Writes queued for the store"),
+  JOB_DURATION(TIMER, "Time from submission to outcome", "type", "kind", "outcome"),
   JOB_PHASE(
       TIMER,
-      "Parts of a job: award (until the first choice), start (until the chosen worker had the job,"
-          + " each attempt), result (until that attempt ended)",
+      "Duration of job phases: award (until the first worker is chosen), start (from each award"
+          + " until the attempt starts), result (from that start until the attempt ends)",
       "type",
       "phase"),
   BIDS(COUNTER, "Bids that this peer sent as a worker, or received as a requester", "direction"),
-  ATTEMPTS(COUNTER, "Attempts that ended", "type", "end"),
-  FAILOVERS(COUNTER, "Fail-overs, by the end of the attempt before", "after"),
-  REFUSALS(COUNTER, "Refusals of jobs that found no worker", "reason"),
+  ATTEMPTS(COUNTER, "Finished attempts", "type", "end"),
+  FAILOVERS(COUNTER, "Fail-overs, by how the previous attempt ended", "after"),
+  REFUSALS(COUNTER, "Refusals received for jobs that found no worker", "reason"),
   OUTCOMES_HEARD(COUNTER, "Outcomes received from all requesters", "outcome"),
   OUTCOMES_KEPT(GAUGE, "Outcomes in the ledger"),
   OUTCOMES_CONFLICTING(
-      COUNTER, "Outcomes that contradict an earlier one of the same requester and job"),
-  OUTCOMES_READ(COUNTER, "Outcomes read from the ledgers of other peers, known ones included"),
-  OUTCOMES_DROPPED(COUNTER, "Outcomes that came faster than the ledger could be written"),
+      COUNTER, "Outcomes that contradict an earlier one for the same requester and job"),
+  OUTCOMES_READ(COUNTER, "Outcomes read from other peers' ledgers, including duplicates"),
+  OUTCOMES_DROPPED(
+      COUNTER, "Outcomes dropped because they arrived faster than the ledger could be written"),
   WORKERS(GAUGE, "Known workers that offer the type. Only requesters have this meter", "type"),
   MACHINES(
       GAUGE,
-      "Workers that are ready, paused by their owner, blocked by a fault, or failing a type that"
-          + " others do well",
+      "Workers by state: ready, paused by their owner, blocked by a fault, or failing (quarantined"
+          + " for a type that succeeds on other workers)",
       "machine",
       "state"),
-  MACHINE_SLOTS(GAUGE, "Attempts that a machine or pool can run at once", "machine"),
-  MACHINE_RUNNING(GAUGE, "Attempts that ran there at its latest announcement", "machine"),
-  MACHINE_ATTEMPTS(COUNTER, "Attempts that succeeded or failed there", "machine", "outcome"),
+  MACHINE_SLOTS(GAUGE, "Attempts that a machine or pool can run concurrently", "machine"),
+  MACHINE_RUNNING(
+      GAUGE, "Attempts running on a machine or pool, as of its latest announcement", "machine"),
+  MACHINE_ATTEMPTS(
+      COUNTER, "Attempts that succeeded or failed on a machine or pool", "machine", "outcome"),
   MACHINE_VERSIONS(
-      GAUGE, "Workers with a version of Grapevine and of their code", "machine", "version", "code"),
+      GAUGE, "Workers by Grapevine version and code version", "machine", "version", "code"),
   BUCKET_FAILING(GAUGE, "1 while the bucket for files cannot be read or written, and otherwise 0"),
-  FILES_STORED("bytes", GAUGE, "Files in the store, each counted once for each client", "store"),
-  FILES_RESULTS(
-      "bytes", GAUGE, "Files of results and of dead jobs that were not released", "store"),
+  FILES_STORED(
+      "bytes",
+      GAUGE,
+      "Size of the files in the store, with each file counted once per client",
+      "store"),
+  FILES_RESULTS("bytes", GAUGE, "Size of the unreleased files of results and dead jobs", "store"),
   FILES_RESULTS_LIMIT(
       "bytes",
       GAUGE,
-      "The size above which those files are deleted after their first hour",
+      "Size above which files of results and dead jobs are evicted once they are an hour old",
       "store"),
   FILES_EVICTED(
       COUNTER,
-      "Files that were deleted for lack of room: of results and dead jobs (result), or released"
-          + " ones and payloads of successes (disposable)",
+      "Files evicted to free space: files of results and dead jobs (result), or released files and"
+          + " payloads of successful jobs (disposable)",
       "kind"),
-  FILES_MOVED("bytes", COUNTER, "Files and large values that went between peers", "direction"),
+  FILES_MOVED(
+      "bytes", COUNTER, "Bytes of files and large values transferred between peers", "direction"),
   PEERS_KNOWN(GAUGE, "Peers in the directory"),
-  DISCOVERY_DIALS(COUNTER, "Dials of peers that discovery has found: reached or failed", "end"),
-  WATCHES(GAUGE, "Jobs that clients watch"),
-  EVENTS_WAITING(GAUGE, "Events that wait for the loop thread"),
+  DISCOVERY_DIALS(COUNTER, "Dials to discovered peers, by result: reached or failed", "end"),
+  WATCHES(GAUGE, "Jobs that clients are watching"),
+  EVENTS_WAITING(GAUGE, "Events queued for the event loop"),
   EVENTS_DROPPED(
       COUNTER,
-      "Events that an overloaded peer dropped: gossip, news of an attempt, or entries of a history",
+      "Events that an overloaded peer dropped: gossip, attempt updates, or job history entries",
       "kind"),
-  INVARIANTS_BROKEN(COUNTER, "Defects of Grapevine, each of which ended a job"),
-  LISTENER_FAILURES(COUNTER, "Exceptions in meters and logs"),
-  WORKER_SLOTS(GAUGE, "Attempts that can run at once"),
-  WORKER_RUNNING(GAUGE, "Attempts that run"),
-  WORKER_STUCK(GAUGE, "Handlers that have ignored their interrupt, and still hold a slot"),
-  WORKER_RESERVED(GAUGE, "Slots reserved for bids"),
-  WORKER_RESERVATIONS(COUNTER, "Slots that were reserved for a bid"),
-  WORKER_RELEASES(COUNTER, "Slots that were reserved for a requester and not used in time"),
-  WORKER_REFUSALS(COUNTER, "Offers that were refused", "reason"),
+  INVARIANTS_BROKEN(COUNTER, "Internal errors in Grapevine, each of which terminated a job"),
+  LISTENER_FAILURES(COUNTER, "Exceptions thrown by metrics and logging listeners"),
+  WORKER_SLOTS(GAUGE, "Attempts that this worker can run concurrently"),
+  WORKER_RUNNING(GAUGE, "Attempts running on this worker"),
+  WORKER_STUCK(GAUGE, "Handlers that ignored an interrupt and still hold a slot"),
+  WORKER_RESERVED(GAUGE, "Slots currently reserved for bids"),
+  WORKER_RESERVATIONS(COUNTER, "Slot reservations made for bids"),
+  WORKER_RELEASES(
+      COUNTER, "Reserved slots that were released because the requester did not use them in time"),
+  WORKER_REFUSALS(COUNTER, "Offers that this worker refused", "reason"),
   WORKER_SKIPS(COUNTER, "Offers that this worker did not answer", "reason"),
-  WORKER_DECLINES(COUNTER, "Awards that this worker declined", "reason"),
-  WORKER_RUNS(COUNTER, "Handler runs that ended", "end"),
+  WORKER_DECLINES(COUNTER, "Awarded jobs that this worker declined", "reason"),
+  WORKER_RUNS(COUNTER, "Finished handler runs", "end"),
   WORKER_RESULTS_EXPIRED(COUNTER, "Results that their requesters did not fetch in time"),
-  CONNECTIONS(GAUGE, "Connections that are open", "direction"),
+  CONNECTIONS(GAUGE, "Open connections", "direction"),
   CONNECTIONS_OPENED(COUNTER, "Connections that finished their handshake", "direction"),
-  STREAMS(GAUGE, "Streams that are open", "direction"),
-  STREAMS_OPENED(COUNTER, "Streams that agreed on a protocol", "direction", "protocol"),
-  NETWORK("bytes", COUNTER, "Bytes over all connections, encryption included", "direction"),
+  STREAMS(GAUGE, "Open streams", "direction"),
+  STREAMS_OPENED(COUNTER, "Streams that completed protocol negotiation", "direction", "protocol"),
+  NETWORK(
+      "bytes",
+      COUNTER,
+      "Bytes transferred over all connections, including encryption overhead",
+      "direction"),
   NETWORK_REFUSALS(
       COUNTER,
       "Refused connections, dials and streams: above a limit (limit), forbidden (policy) or failed"
           + " (failure)",
       "kind",
       "reason"),
-  HANDSHAKES(GAUGE, "Inbound connections in their handshake"),
-  DIALS(GAUGE, "Dials that run or wait"),
+  HANDSHAKES(GAUGE, "Inbound connections with a handshake in progress"),
+  DIALS(GAUGE, "Dials in progress or queued"),
   BUFFERS("bytes", GAUGE, "Bytes in the buffers of all connections"),
   BUFFERS_LIMIT("bytes", GAUGE, "Limit for the buffers of all connections"),
-  GOSSIP_QUEUED("bytes", GAUGE, "Gossip that waits to be sent, counted for each receiver"),
-  GOSSIP_QUEUED_LIMIT("bytes", GAUGE, "Limit for gossip that waits to be sent"),
+  GOSSIP_QUEUED(
+      "bytes", GAUGE, "Size of the gossip queued for sending, counted once per recipient"),
+  GOSSIP_QUEUED_LIMIT("bytes", GAUGE, "Limit for the gossip queued for sending"),
   GOSSIP(
-      COUNTER, "Gossip that was received, accepted or sent, or dropped and why", "topic", "kind"),
-  STREAMS_MALFORMED(COUNTER, "Streams that ended because of a malformed message", "protocol"),
+      COUNTER, "Gossip messages received, accepted, sent or dropped (by reason)", "topic", "kind"),
+  STREAMS_MALFORMED(COUNTER, "Streams closed because of a malformed message", "protocol"),
   ANSWERS_DROPPED(
       COUNTER,
-      "Bids and refusals that could not be sent, and bids of peers that may not work for this one"),
-  GOSSIP_MESH_SIZE(GAUGE, "Peers in the meshes of all topics of the kind, together", "topic");
+      "Bids and refusals that could not be sent, and bids from peers that are not allowed to work"
+          + " for this peer"),
+  GOSSIP_MESH_SIZE(GAUGE, "Total number of mesh peers across all topics of this kind", "topic");
 
   private static final Duration[] BUCKETS =
       Arrays.stream(
@@ -178,7 +195,7 @@ public enum GrapevineMeter {
   private final String unit;
   private final String description;
 
-  @SuppressWarnings("ImmutableEnumChecker") // made by List.of
+  @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable
   private final List<String> tagNames;
 
   GrapevineMeter(Meter.Type type, String description, String... tagNames) {
@@ -192,7 +209,7 @@ public enum GrapevineMeter {
     this.tagNames = List.of(tagNames);
   }
 
-  /** The name in Micrometer; Prometheus has underscores for dots, and adds the unit. */
+  /** The Micrometer name. Prometheus replaces the dots with underscores and appends the unit. */
   public String meterName() {
     return "grapevine." + name().toLowerCase(Locale.ROOT).replace('_', '.');
   }
@@ -201,7 +218,7 @@ public enum GrapevineMeter {
     return type;
   }
 
-  /** The base unit; empty for a number of things. */
+  /** The base unit; empty for a plain count. */
   public String unit() {
     return unit;
   }
@@ -214,18 +231,18 @@ public enum GrapevineMeter {
     return tagNames;
   }
 
-  /** The value of a tag for a constant. */
+  /** Returns the tag value for an enum constant. */
   public static String tag(Enum<?> value) {
     return value.name().toLowerCase(Locale.ROOT);
   }
 
-  /** The values of a tag for these constants. */
+  /** Returns the tag values for these enum constants. */
   static List<String> tagsOf(Enum<?>... values) {
     return Arrays.stream(values).map(GrapevineMeter::tag).toList();
   }
 
   /**
-   * Creates this counter at 0 for every combination of tag values. Series that exist keep their
+   * Creates this counter at 0 for every combination of tag values. Existing series keep their
    * counts.
    *
    * @param values the values of each tag, in the order of {@link #tagNames}

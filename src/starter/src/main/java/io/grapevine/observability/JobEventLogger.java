@@ -28,17 +28,20 @@ import org.slf4j.event.Level;
 import org.slf4j.spi.LoggingEventBuilder;
 
 /**
- * Logs what an operator needs to know: that another worker got a job and why, how a job ended that
- * did not succeed, and each peer that joins. Submissions and successes are too many for that, so
- * they are logged at DEBUG, and {@link #summarise} counts the successes. The facts are key-value
- * pairs too, for structured logs.
+ * Logs what an operator needs to know: fail-overs and their causes, unsuccessful jobs, and peers
+ * that join. Submissions and successes are too frequent, so they are logged at DEBUG, and {@link
+ * #summarise} reports the number of successes. Log events also carry key-value pairs for structured
+ * logging.
  */
 public final class JobEventLogger implements CoordinationListener {
-  /** Operators set the level of this name, so it does not follow that of the class. */
+  /**
+   * Operators configure this logger by name, so the name is fixed and not derived from the class.
+   */
   private static final Logger LOG = LoggerFactory.getLogger("io.grapevine.observability.JobLog");
 
   /**
-   * Control characters, C1 included, invisible ones such as bidirectional marks, line separators.
+   * Matches control characters (including C1), invisible format characters such as bidirectional
+   * marks, and line separators.
    */
   private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]");
 
@@ -47,12 +50,12 @@ public final class JobEventLogger implements CoordinationListener {
   private final boolean isEmbedded;
   private final Level routine;
 
-  /** The jobs that have succeeded since the last summary, by their type. */
+  /** The number of jobs that have succeeded since the last summary, by work type. */
   private final Map<WorkType, Long> successes = new ConcurrentSkipListMap<>();
 
   /**
-   * @param isEmbedded whether this is an application's log, in which a dead job is an error and a
-   *     success is no news
+   * @param isEmbedded whether the peer is embedded in an application, in which case dead jobs are
+   *     logged at ERROR and routine events at DEBUG
    */
   public JobEventLogger(PeerNames names, boolean isEmbedded) {
     this.isEmbedded = isEmbedded;
@@ -133,7 +136,7 @@ public final class JobEventLogger implements CoordinationListener {
             .addKeyValue("status", outcome.status())
             .addKeyValue("attempts", outcome.attempts())
             .addKeyValue("duration", time);
-    // The worker of a batch is its requester, which only joins the results.
+    // Omit a batch's worker: it is just the requester, which only joins the results.
     PeerId worker = kind == JobKind.BATCH ? null : outcome.worker();
     if (worker != null) {
       line =
@@ -178,7 +181,7 @@ public final class JobEventLogger implements CoordinationListener {
     };
   }
 
-  /** Logs how many jobs have succeeded since the last call, if any have. For any thread. */
+  /** Logs how many jobs have succeeded since the last call, if any. Thread-safe. */
   public void summarise() {
     List<String> counts = new ArrayList<>();
     for (WorkType type : List.copyOf(successes.keySet())) {
@@ -191,8 +194,8 @@ public final class JobEventLogger implements CoordinationListener {
   }
 
   /**
-   * Whether a job failed after losing its worker. That deserves a warning, because no fail-over has
-   * logged it.
+   * Whether a job failed after losing its worker. This needs its own warning, because a loss is
+   * normally logged by the fail-over, and here none followed.
    */
   private static boolean isLoss(Optional<LoggedJob> job, Outcome outcome) {
     return outcome.status() == JobStatus.FAILED && job.filter(LoggedJob::hasLostWorker).isPresent();
@@ -203,7 +206,8 @@ public final class JobEventLogger implements CoordinationListener {
   }
 
   /**
-   * Escapes a worker's text against log injection, such as forged lines or bidirectional overrides.
+   * Escapes a worker-supplied string to prevent log injection, such as forged lines or
+   * bidirectional overrides.
    */
   private static String printable(String text) {
     return UNPRINTABLE
@@ -221,15 +225,15 @@ public final class JobEventLogger implements CoordinationListener {
         .log(
             "{} is in the network{}",
             names.label(announcement.peer()),
-            types.isEmpty() ? "" : " and does " + types);
+            types.isEmpty() ? "" : " and runs " + types);
   }
 
   @Override
   public void invariantBroken(String description) {
-    LOG.error("a fault of this peer: {}", description);
+    LOG.error("internal error in this peer: {}", description);
   }
 
-  /** The facts of a job that later lines need. */
+  /** The state of a job that is needed for later log messages. */
   private final class LoggedJob {
     private final Instant submittedAt;
     private final JobKind kind;
@@ -244,7 +248,7 @@ public final class JobEventLogger implements CoordinationListener {
       this.kind = kind;
     }
 
-    /** Each line is indented, so that a worker cannot forge a line of the log. */
+    /** Returns the last attempt's stack trace, indented so that a worker cannot forge log lines. */
     String stackTrace() {
       String trace =
           lastEnd == null || lastEnd.verdict() == null ? null : lastEnd.verdict().stackTrace();
@@ -279,7 +283,8 @@ public final class JobEventLogger implements CoordinationListener {
       return lastEnd != null
           && switch (lastEnd.end()) {
             case CONNECTION_LOST, HEARTBEATS_MISSED -> true;
-            // A worker that has restarted declines to continue an attempt.
+            // If a worker declines an attempt that had already started, the worker has restarted
+            // and lost it.
             case DECLINED -> hasStart;
             default -> false;
           };

@@ -3,13 +3,13 @@ package io.grapevine.observability;
 import io.grapevine.job.JobEvent;
 import java.util.Locale;
 
-/** The kind of a job in meters and logs. Batches and children are jobs too. */
+/** The kind of a job in meters and logs. Batches and their children also count as jobs. */
 enum JobKind {
   SINGLE,
   BATCH,
   CHILD,
 
-  /** The first event of the job is not known. */
+  /** The job's submission event is not available. */
   UNKNOWN;
 
   /** Determines the kind from the first entry of a job's history. */

@@ -56,17 +56,19 @@ import org.jspecify.annotations.Nullable;
  */
 public final class JobMeters implements CoordinationListener {
   /**
-   * How many unknown work types get their own tag value. The cap bounds cardinality, because
-   * clients can name any type and each adds a time series for every outcome.
+   * Maximum number of unknown work types that get their own tag value. This bounds cardinality,
+   * because clients can submit any type name, and each adds a time series per outcome.
    */
   static final int MAX_OTHER_TYPES = 100;
 
-  /** The same for the types that a worker offers, or that an administrator has named. */
+  /**
+   * Maximum number of tag values for types that a worker offers or an administrator has configured.
+   */
   static final int MAX_KNOWN_TYPES = 500;
 
   static final int MAX_MACHINES = 500;
 
-  /** Most jobs that are remembered by one listener; the oldest is forgotten first. */
+  /** Maximum number of jobs that one listener tracks. The oldest is evicted first. */
   static final int MAX_JOBS = 100_000;
 
   private static final String OTHER = "other";
@@ -92,10 +94,10 @@ public final class JobMeters implements CoordinationListener {
   private int unreservedTypes;
 
   /**
-   * @param store the id of the store, which is the same at all its requesters
-   * @param known work types that get a tag value of their own once they have a worker or a job; of
-   *     all others the first {@value #MAX_OTHER_TYPES} have one, and the rest is counted as {@code
-   *     other}
+   * @param store the store's id, which is the same on all requesters that share it
+   * @param known work types that always get their own tag value once they have a worker or a job.
+   *     Of the other types, the first {@value #MAX_OTHER_TYPES} get one, and the rest are counted
+   *     as {@code other}
    */
   public JobMeters(MeterRegistry registry, PeerId self, String store, Set<WorkType> known) {
     this.registry = registry;
@@ -158,7 +160,7 @@ public final class JobMeters implements CoordinationListener {
 
   /**
    * Tracks a resumed job. Its time to the first award is not measured, because the peer may have
-   * been off.
+   * been down.
    */
   @Override
   public void jobResumed(List<JobEvent> history) {
@@ -234,7 +236,7 @@ public final class JobMeters implements CoordinationListener {
     return typeTag(type, MAX_OTHER_TYPES);
   }
 
-  /** The tag of a work type. The counters of a type that is new here begin at 0. */
+  /** Returns the tag value for a work type, and declares its counters at 0 if the type is new. */
   private synchronized String typeTag(WorkType type, int limit) {
     boolean isReserved = reserved.contains(type.name());
     if ((isReserved || unreservedTypes < limit) && types.add(type.name())) {
@@ -244,7 +246,7 @@ public final class JobMeters implements CoordinationListener {
     return types.contains(type.name()) ? type.name() : OTHER;
   }
 
-  /** Keeps a tag value free for a type, which has no series until it has a worker or a job. */
+  /** Reserves a tag value for a type. No series is created until the type has a worker or a job. */
   synchronized void reserve(WorkType type) {
     if (reserved.size() < MAX_KNOWN_TYPES) {
       reserved.add(type.name());
@@ -260,7 +262,8 @@ public final class JobMeters implements CoordinationListener {
   }
 
   /**
-   * The tag for the name of a machine or pool, under which the peer's attempts count from now on.
+   * Returns the tag value for a machine or pool name, and counts the peer's future attempts under
+   * it.
    */
   synchronized String machineTag(PeerId peer, String name) {
     String tag = machines.size() < MAX_MACHINES || machines.contains(name) ? name : OTHER;
@@ -332,7 +335,7 @@ public final class JobMeters implements CoordinationListener {
     INVARIANTS_BROKEN.increment(registry);
   }
 
-  /** The phases of one job so far. For the loop thread. */
+  /** Tracks the phases of one job. Confined to the event loop thread. */
   private final class MeteredJob {
     private final Instant submittedAt;
     private final JobKind kind;

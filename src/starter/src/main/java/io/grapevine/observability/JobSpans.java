@@ -10,12 +10,12 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** The open spans of one job. For the loop thread. */
+/** The open spans of one job. Confined to the event loop thread. */
 final class JobSpans {
   private final Spans spans;
   private final Span job;
 
-  /** The open attempts. */
+  /** The spans of the unfinished attempts. */
   private final Map<AttemptId, Span> attempts = new LinkedHashMap<>();
 
   JobSpans(Spans spans, Span job) {
@@ -51,14 +51,14 @@ final class JobSpans {
   }
 
   private void begin(JobEvent.Awarded award) {
-    Span.Builder begun =
+    Span.Builder builder =
         spans
             .below(job.context())
             .name("attempt")
             .kind(Span.Kind.CLIENT)
             .tag("grapevine.attempt", Integer.toString(award.attempt().number()))
             .tag("grapevine.worker", award.worker().toString());
-    attempts.put(award.attempt(), Spans.startedAt(begun, award.at()));
+    attempts.put(award.attempt(), Spans.startedAt(builder, award.at()));
   }
 
   private void end(JobEvent.AttemptEnded ended) {
@@ -81,7 +81,7 @@ final class JobSpans {
     end(over.at());
   }
 
-  /** Ends all spans, since the peer gets no further event of the job. */
+  /** Ends all spans. Called when this peer will receive no more events for the job. */
   void end(Instant at) {
     attempts.values().forEach(span -> Spans.end(span, at));
     attempts.clear();

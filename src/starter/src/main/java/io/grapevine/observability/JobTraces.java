@@ -23,27 +23,27 @@ import java.util.Optional;
 /**
  * Traces of a peer's jobs, as requester and as worker.
  *
- * <p>The requester has a span for each job, and below it one for each attempt, with the times of
- * the job's history. The parent of a job is the request that submitted it. The log is written
- * within the spans, so that its lines have the trace. The submitter's trace is stored with the job,
- * so it continues after a wait or a restart.
+ * <p>The requester records one span per job, with a child span per attempt, using the timestamps
+ * from the job's history. A job span's parent is the request that submitted the job. Log messages
+ * are written inside the spans, so that they carry the trace id. The submitter's trace context is
+ * stored with the job, so the trace continues after a wait or a restart.
  *
- * <p>The worker has one span for each run, so that a hostile requester causes little work. The
- * requester decides whether it is sampled.
+ * <p>The worker records only one span per run, which limits the overhead that a hostile requester
+ * can cause. The requester makes the sampling decision.
  */
 public final class JobTraces implements CoordinationListener, JobTracing {
-  /** Most awards that wait for their runs; the oldest is forgotten first. */
+  /** Maximum number of tracked awards whose run has not started. The oldest is evicted first. */
   static final int MAX_AWARDS = 10_000;
 
   private final Spans spans;
   private final CoordinationListener log;
   private final Map<JobId, JobSpans> jobs = new BoundedMap<>(JobMeters.MAX_JOBS);
 
-  /** The traces that awards carried; guarded by itself. */
+  /** The trace contexts received with awards. Guarded by itself. */
   private final Map<Assignment, TraceParent> awards = new BoundedMap<>(MAX_AWARDS);
 
   /**
-   * @param log the listener that gets the events of jobs within their spans
+   * @param log the listener to which job events are forwarded inside their spans
    */
   public JobTraces(Spans spans, CoordinationListener log) {
     this.spans = spans;
@@ -62,7 +62,7 @@ public final class JobTraces implements CoordinationListener, JobTracing {
       earlier.end(Instant.now());
     }
     if (history.getFirst() instanceof JobEvent.Submitted submitted) {
-      Span.Builder job = begun(belowSubmitter(submitted.spec()), submitted.spec());
+      Span.Builder job = describe(belowSubmitter(submitted.spec()), submitted.spec());
       jobs.put(
           submitted.job(), new JobSpans(spans, job.tag("grapevine.job.resumed", "true").start()));
     }
@@ -119,7 +119,7 @@ public final class JobTraces implements CoordinationListener, JobTracing {
     log.invariantBroken(description);
   }
 
-  /** Ends the spans of jobs that stay in the store when the peer stops. */
+  /** Ends the spans of the jobs that are still unfinished when the peer stops. */
   @Override
   public void close() {
     for (JobSpans job : jobs.values()) {
@@ -137,7 +137,7 @@ public final class JobTraces implements CoordinationListener, JobTracing {
   }
 
   private void submitted(JobEvent.Submitted event) {
-    Span.Builder job = begun(belowSubmitter(event.spec()), event.spec());
+    Span.Builder job = describe(belowSubmitter(event.spec()), event.spec());
     jobs.put(event.job(), new JobSpans(spans, Spans.startedAt(job, event.at())));
   }
 
@@ -146,7 +146,7 @@ public final class JobTraces implements CoordinationListener, JobTracing {
     return trace == null ? spans.below((TraceContext) null) : spans.below(trace);
   }
 
-  private static Span.Builder begun(Span.Builder span, JobSpec spec) {
+  private static Span.Builder describe(Span.Builder span, JobSpec spec) {
     return span.name(spec.isBatch() ? "batch" : "job")
         .tag("grapevine.job.id", spec.id().toString())
         .tag("grapevine.work.type", spec.type().name());
@@ -187,7 +187,7 @@ public final class JobTraces implements CoordinationListener, JobTracing {
             .start());
   }
 
-  /** A run, on the thread of its handler. */
+  /** The span of one run. Used on the handler's thread. */
   private final class Running implements RunTrace {
     private final Span span;
     private final Tracer.SpanInScope scope;

@@ -24,7 +24,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Meters of connections, streams, gossip and messages. Safe for use by many threads. */
+/** Meters for connections, streams, gossip and messages. Thread-safe. */
 public final class NetworkMeters implements NetworkObserver {
   static final String INBOUND = "inbound";
   static final String OUTBOUND = "outbound";
@@ -37,7 +37,7 @@ public final class NetworkMeters implements NetworkObserver {
   /** The protocols whose counters are declared. */
   private final Set<String> protocols = ConcurrentHashMap.newKeySet();
 
-  // Counted on every read and write, hence without a look-up in the registry.
+  // Updated on every read and write, so these avoid a registry lookup.
   private final LongAdder bytesIn = new LongAdder();
   private final LongAdder bytesOut = new LongAdder();
 
@@ -76,8 +76,8 @@ public final class NetworkMeters implements NetworkObserver {
   }
 
   /**
-   * Maps a topic to a tag value. All offer topics share one value, because clients can name any
-   * work type.
+   * Maps a topic to a tag value. All offer topics share one value, because clients can submit any
+   * work type name.
    */
   private static String kind(String topic) {
     return switch (topic) {

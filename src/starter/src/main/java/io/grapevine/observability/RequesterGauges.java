@@ -35,9 +35,9 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * The gauges of queues and machines, from the same rows that the API lists. A requester has them
- * because its workers may be where Prometheus cannot reach them. The rows are read in the
- * background, so a scrape never waits for the store.
+ * Gauges for queues and machines, based on the same data that the API lists. The requester exports
+ * them because Prometheus may be unable to reach its workers. The data is read in the background,
+ * so a scrape never waits for the store.
  */
 public final class RequesterGauges implements PeriodicTask.Pass {
   private static final Duration MIN_INTERVAL = Duration.ofSeconds(2);
@@ -48,9 +48,9 @@ public final class RequesterGauges implements PeriodicTask.Pass {
   private final CoordinationService service;
   private final Supplier<Map<WorkType, Queues.State>> queues;
   private final NetworkMembers members;
-  private final Table ofMachines = new Table();
-  private final Table ofVersions = new Table();
-  private final Table ofQueues = new Table();
+  private final Table machineGauges = new Table();
+  private final Table versionGauges = new Table();
+  private final Table queueGauges = new Table();
 
   private enum State {
     READY,
@@ -70,7 +70,9 @@ public final class RequesterGauges implements PeriodicTask.Pass {
     this.members = members;
   }
 
-  /** The machines come first, so that they stay current while the store is unavailable. */
+  /**
+   * Refreshes the gauges. Machines are read first, so that they stay current during a store outage.
+   */
   @Override
   public Duration run() {
     members.pools().stream()
@@ -80,77 +82,84 @@ public final class RequesterGauges implements PeriodicTask.Pass {
 
     long begin = System.nanoTime();
     Map<WorkType, Queues.State> all = queues.get();
-    Duration pause = PeriodicTask.pauseAfter(System.nanoTime() - begin, MIN_INTERVAL);
-    // A paused type among the others would silence their alerts.
+    Duration delay = PeriodicTask.delayAfter(System.nanoTime() - begin, MIN_INTERVAL);
+    // Give a paused type its own tag. If it were counted under "other", its pause would silence the
+    // alerts for every type with that tag.
     all.forEach(
         (type, it) ->
             addQueue(it.isPaused() ? meters.knownTypeTag(type) : meters.typeTag(type), it));
     meters.typeTags().forEach(type -> addQueue(type, Queues.State.EMPTY));
-    ofQueues.publish();
-    return pause;
+    queueGauges.publish();
+    return delay;
   }
 
   private void addQueue(String type, Queues.State queue) {
     String[] tags = {type, meters.store};
     long age = requireNonNullElse(queue.longestWait(), Duration.ZERO).toSeconds();
-    ofQueues.add(JOBS_WAITING, queue.waiting(), tags);
-    ofQueues.add(JOBS_RUNNING, queue.running(), tags);
-    ofQueues.add(JOBS_DEAD, queue.dead(), tags);
-    ofQueues.add(QUEUE_PAUSED, queue.isPaused() ? 1 : 0, tags);
-    ofQueues.next.merge(new Series(JOBS_WAITING_OLDEST_SECONDS, List.of(tags)), age, Math::max);
+    queueGauges.add(JOBS_WAITING, queue.waiting(), tags);
+    queueGauges.add(JOBS_RUNNING, queue.running(), tags);
+    queueGauges.add(JOBS_DEAD, queue.dead(), tags);
+    queueGauges.add(QUEUE_PAUSED, queue.isPaused() ? 1 : 0, tags);
+    queueGauges.next.merge(new Series(JOBS_WAITING_OLDEST_SECONDS, List.of(tags)), age, Math::max);
   }
 
   private void readMachines() {
     Set<PeerId> failing =
         service.quarantines().stream().map(Quarantine::worker).collect(Collectors.toSet());
     for (KnownPeer peer : service.workers()) {
-      Announcement said = peer.announcement();
-      Load load = said.load();
+      Announcement announcement = peer.announcement();
+      Load load = announcement.load();
       if (load != null) {
-        String machine = meters.machineTag(said.peer(), nameOf(said));
-        State state = failing.contains(said.peer()) ? State.FAILING : stateOf(said);
+        String machine = meters.machineTag(announcement.peer(), nameOf(announcement));
+        State state = failing.contains(announcement.peer()) ? State.FAILING : stateOf(announcement);
         for (State each : State.values()) {
-          ofMachines.add(MACHINES, each == state ? 1 : 0, machine, tag(each));
+          machineGauges.add(MACHINES, each == state ? 1 : 0, machine, tag(each));
         }
-        ofMachines.add(MACHINE_SLOTS, load.slots(), machine);
-        ofMachines.add(MACHINE_RUNNING, load.running(), machine);
-        said.workTypes().stream()
+        machineGauges.add(MACHINE_SLOTS, load.slots(), machine);
+        machineGauges.add(MACHINE_RUNNING, load.running(), machine);
+        announcement.workTypes().stream()
             .map(meters::knownTypeTag)
             .distinct()
-            .forEach(type -> ofMachines.add(WORKERS, 1, type));
-        if (ofVersions.next.size() < MAX_VERSIONS) {
-          String code = said.attributes().find(RunningCode.VERSION).orElse("");
-          ofVersions.add(MACHINE_VERSIONS, 1, machine, said.version(), code);
+            .forEach(type -> machineGauges.add(WORKERS, 1, type));
+        if (versionGauges.next.size() < MAX_VERSIONS) {
+          String code = announcement.attributes().find(RunningCode.VERSION).orElse("");
+          versionGauges.add(MACHINE_VERSIONS, 1, machine, announcement.version(), code);
         }
       }
     }
-    meters.typeTags().forEach(type -> ofMachines.add(WORKERS, 0, type));
-    ofMachines.publish();
-    ofVersions.publish();
+    meters.typeTags().forEach(type -> machineGauges.add(WORKERS, 0, type));
+    machineGauges.publish();
+    versionGauges.publish();
   }
 
-  private static State stateOf(Announcement said) {
-    if (said.pausedFor().isPositive()) {
+  private static State stateOf(Announcement announcement) {
+    if (announcement.pausedFor().isPositive()) {
       return State.PAUSED;
     }
-    return said.obstacles().isEmpty() ? State.READY : State.BLOCKED;
+    return announcement.obstacles().isEmpty() ? State.READY : State.BLOCKED;
   }
 
-  /** A pool is either an invitation, or an attribute such as the one that the Helm chart sets. */
-  private String nameOf(Announcement said) {
+  /**
+   * Returns the worker's pool name, or else its own name. The pool comes from its invitation, or
+   * from an attribute such as the one that the Helm chart sets.
+   */
+  private String nameOf(Announcement announcement) {
     return members
-        .rightsOf(said.peer())
+        .rightsOf(announcement.peer())
         .filter(Rights::isPool)
         .map(Rights::pool)
-        .or(() -> said.attributes().find("pool"))
-        .orElse(said.name().isEmpty() ? said.peer().toShortString() : said.name());
+        .or(() -> announcement.attributes().find("pool"))
+        .orElse(
+            announcement.name().isEmpty()
+                ? announcement.peer().toShortString()
+                : announcement.name());
   }
 
   private record Series(GrapevineMeter meter, List<String> tags) {}
 
   /**
-   * Gauges whose series come and go. Unlike a {@code MultiGauge}, it keeps a series registered
-   * while its value changes, so that no scrape misses it.
+   * A set of gauges whose series are added and removed over time. Unlike a {@code MultiGauge}, it
+   * keeps a series registered while its value changes, so that no scrape misses it.
    */
   private final class Table {
     private final Map<Series, Gauge> gauges = new HashMap<>();

@@ -12,7 +12,9 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Makes spans, and reads and writes their trace contexts for other peers. */
+/**
+ * Creates spans, and extracts and injects the trace contexts that are exchanged with other peers.
+ */
 public final class Spans {
   private static final String HEADER = "traceparent";
 
@@ -29,7 +31,7 @@ public final class Spans {
     this.propagator = propagator;
   }
 
-  /** The context of this thread's span. */
+  /** Returns the context of this thread's current span. */
   Optional<TraceParent> current() {
     return Optional.ofNullable(tracer.currentSpan()).flatMap(this::parent);
   }
@@ -40,15 +42,16 @@ public final class Spans {
     return parent == null ? span.setNoParent() : span.setParent(parent);
   }
 
-  /** A span with a parent in another process. */
+  /** Builds a span whose parent is in another process. */
   Span.Builder below(TraceParent parent) {
     return propagator.extract(Map.of(HEADER, parent.text(), BAGGAGE, parent.baggage()), Map::get);
   }
 
-  /** The context that other processes get as their parent. */
+  /** Returns the span's context in the form that is sent to other processes as their parent. */
   Optional<TraceParent> parent(Span span) {
     Map<String, String> carrier = new HashMap<>();
-    // OpenTelemetry injects the baggage of the current scope, and not that of the given span.
+    // Make the span current first, because OpenTelemetry injects the current scope's baggage rather
+    // than the given span's.
     try (var _ = enter(span)) {
       propagator.inject(span.context(), carrier, (_, name, value) -> carrier.put(name, value));
     }

@@ -16,8 +16,8 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Passes the submitter's trace context on to the handler unchanged, for a peer that records no
- * spans of its own.
+ * Propagates the submitter's trace context to the handler unchanged. Used by a peer that records no
+ * spans itself.
  */
 public final class TraceRelay implements CoordinationListener, JobTracing {
   private final Supplier<Optional<TraceParent>> submitter;

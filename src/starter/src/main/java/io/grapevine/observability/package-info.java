@@ -1,6 +1,6 @@
 /**
- * Meters, traces, log lines and health of a peer. The classes listen to a peer and never change
- * what it does. {@link io.grapevine.observability.GrapevineMeter} documents every meter.
+ * Meters, traces and log messages of a peer. These classes only observe the peer and never affect
+ * its behaviour. {@link io.grapevine.observability.GrapevineMeter} documents every meter.
  */
 @NullMarked
 package io.grapevine.observability;

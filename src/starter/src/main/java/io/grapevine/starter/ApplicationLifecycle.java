@@ -10,8 +10,8 @@ import org.springframework.context.SmartLifecycle;
 import org.springframework.context.event.ContextRefreshedEvent;
 
 /**
- * Keeps the handlers within the life of their application: they start when it is ready, and stop
- * before Spring destroys the beans that they use.
+ * Ties the handlers to the application's lifecycle: they start when the application is ready, and
+ * stop before Spring destroys the beans that they use.
  */
 final class ApplicationLifecycle implements SmartLifecycle, ApplicationListener<ApplicationEvent> {
   private final ApplicationContext context;
@@ -31,7 +31,7 @@ final class ApplicationLifecycle implements SmartLifecycle, ApplicationListener<
     if (event instanceof ContextRefreshedEvent refreshed
         && context.equals(refreshed.getApplicationContext())) {
       isRefreshed = true;
-      // Only a SpringApplication says when it is ready.
+      // Only a SpringApplication publishes ApplicationReadyEvent.
       if (!context.containsBean("springApplicationArguments")) {
         ready();
       }
@@ -40,7 +40,7 @@ final class ApplicationLifecycle implements SmartLifecycle, ApplicationListener<
     }
   }
 
-  /** Sets what runs once the start can no longer fail in a bean or a runner. */
+  /** Sets an action to run once all beans and runners have started successfully. */
   void whenReady(Runnable action) {
     whenReady.set(action);
   }
@@ -51,8 +51,9 @@ final class ApplicationLifecycle implements SmartLifecycle, ApplicationListener<
   }
 
   /**
-   * Lets the handlers take jobs, if all beans are complete. The client calls this when it is asked
-   * for a result, since an application is not ready before its {@code ApplicationRunner}s return.
+   * Lets the handlers accept jobs, provided that the context is refreshed. The client also calls
+   * this before waiting for a result, because an {@code ApplicationRunner} that waits for a job
+   * would otherwise deadlock: the application is not ready until its runners return.
    */
   void startWorking() {
     if (isRefreshed && isWorking.compareAndSet(false, true)) {
@@ -65,7 +66,7 @@ final class ApplicationLifecycle implements SmartLifecycle, ApplicationListener<
     isRunning = true;
   }
 
-  /** Interrupts the handlers that have outlasted the drain. */
+  /** Interrupts the handlers that are still running after the drain. */
   @Override
   public void stop() {
     isRunning = false;

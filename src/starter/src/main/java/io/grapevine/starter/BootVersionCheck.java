@@ -5,7 +5,9 @@ import org.springframework.boot.SpringBootVersion;
 import org.springframework.context.ApplicationContextInitializer;
 import org.springframework.context.ConfigurableApplicationContext;
 
-/** Stops an application on an old Spring Boot, before a missing class does so less clearly. */
+/**
+ * Fails fast on an unsupported Spring Boot version, before a missing class causes an obscure error.
+ */
 final class BootVersionCheck
     implements ApplicationContextInitializer<ConfigurableApplicationContext> {
   @Override

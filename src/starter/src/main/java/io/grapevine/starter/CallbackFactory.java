@@ -4,7 +4,10 @@ import io.grapevine.coordination.CallbackAdmission;
 import io.grapevine.libp2p.host.Swarm;
 import io.grapevine.storage.jobs.SqlBackend;
 
-/** Gives a peer its callbacks. Only the service has this bean, since its API keys sign them. */
+/**
+ * Creates a peer's callback support. Only the standalone service defines this bean, because
+ * callbacks are signed with its API keys.
+ */
 @FunctionalInterface
 public interface CallbackFactory {
   CallbackAdmission create(SqlBackend backend, Swarm host, boolean isRequester);

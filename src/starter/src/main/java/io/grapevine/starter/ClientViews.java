@@ -34,7 +34,7 @@ import java.util.function.Supplier;
 import org.springframework.core.ParameterizedTypeReference;
 import org.springframework.core.ResolvableType;
 
-/** Translates between the peer's types, which may change, and those of the stable API. */
+/** Converts between the peer's internal types and those of the stable public API. */
 final class ClientViews {
   private ClientViews() {}
 
@@ -81,7 +81,7 @@ final class ClientViews {
   static ScheduleInfo schedule(Schedule it) {
     return new ScheduleState(
         it.id().name(),
-        Optional.ofNullable(it.definition()).map(sound -> sound.cron().expression()),
+        Optional.ofNullable(it.definition()).map(definition -> definition.cron().expression()),
         Optional.of(it.nextRunAt()).filter(_ -> !it.isPaused()),
         Optional.ofNullable(it.lastJob()).map(ClientViews::id),
         it.skips() == null ? 0 : it.skips().count());
@@ -125,7 +125,7 @@ final class ClientViews {
       return payloads.readValue(
           content,
           payloads.json().constructType(type.getType()),
-          files -> FileLayout.save(files, usualFolder()));
+          files -> FileLayout.save(files, defaultFolder()));
     }
 
     @Override
@@ -136,7 +136,7 @@ final class ClientViews {
           files -> FileLayout.save(files, Files.createDirectories(folder)));
     }
 
-    private static Path usualFolder() throws IOException {
+    private static Path defaultFolder() throws IOException {
       Optional<CurrentJob> running = CurrentJob.get();
       return running.isPresent() ? running.get().context().folder() : TemporaryFolders.root();
     }

@@ -15,9 +15,9 @@ import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /**
- * Inserts jobs straight into the store with the caller's connection, because the store is in the
- * application's PostgreSQL database. Nothing is left to do after the commit: if this process dies
- * then, another requester finds the jobs within a second.
+ * Inserts jobs directly into the store on the caller's connection. Used when the store is in the
+ * application's PostgreSQL database. No step after the commit is essential: if this process dies at
+ * that point, another requester finds the jobs within a second.
  */
 final class DirectInsertion extends JobTransactions {
   private final SqlJobStore store;
@@ -32,18 +32,18 @@ final class DirectInsertion extends JobTransactions {
   @Override
   Submission submitInTransaction(JobRequest request) {
     JobRequest.Key key = request.key().orElse(null);
-    Added earlier = key == null ? null : ofTransaction(key).orElse(null);
+    Added earlier = key == null ? null : findInCurrentTransaction(key).orElse(null);
     if (earlier != null && !Objects.equals(key, earlier.key())) {
       return new Submission.KeyConflict(earlier.entry().job());
     }
     if (earlier != null) {
-      // The first one may have been rolled back to a savepoint.
+      // Insert again, since the first insert may have been rolled back to a savepoint.
       return new Submission.Repeated(insert(earlier.entry(), key));
     }
     return peer.admission()
         .admitInTransaction(
             request,
-            this::isOfTransaction,
+            this::isInCurrentTransaction,
             (entry, _) -> new Submission.Accepted(insert(entry, key)));
   }
 
@@ -53,9 +53,9 @@ final class DirectInsertion extends JobTransactions {
       add(new Added(entry, key, Objects.requireNonNull(sql.execute(insertion))));
     } catch (BadSqlGrammarException missing) {
       throw new IllegalStateException(
-          "The database of this transaction does not have Grapevine's tables, or denies access to"
-              + " them. With a database for each tenant, name the one for all jobs in"
-              + " grapevine.storage.url or by a @GrapevineDataSource, and submit after the commit.",
+          "This transaction's database does not have Grapevine's tables, or denies access to them."
+              + " If you use one database per tenant, specify the database for all jobs with"
+              + " grapevine.storage.url or a @GrapevineDataSource, and submit after the commit.",
           missing);
     }
     return Job.submitted(entry);

@@ -16,7 +16,7 @@ public final class DuplicatePeerShutdown {
   private final Runnable stop;
 
   /**
-   * @param stop a callback that runs on a thread of its own, so it may wait for the peer to drain
+   * @param stop a callback that runs on its own thread, so it may block while the peer drains
    */
   public DuplicatePeerShutdown(Peer peer, Runnable stop) {
     this.peer = peer;
@@ -30,8 +30,8 @@ public final class DuplicatePeerShutdown {
 
   private void stop(String where) {
     LOG.error(
-        "This peer stops, since another one with the same identity {} has run for longer, {}. The"
-            + " data directory was probably copied; start this peer with an empty one.",
+        "This peer is stopping because an older peer with the same identity {} is running, {}. The"
+            + " data directory was probably copied; start this peer with an empty data directory.",
         peer.peerId(),
         where);
     Thread.ofPlatform().name("grapevine-duplicate-stop").start(stop);

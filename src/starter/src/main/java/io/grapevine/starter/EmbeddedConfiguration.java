@@ -44,8 +44,8 @@ import org.springframework.transaction.support.AbstractPlatformTransactionManage
 import org.springframework.util.function.SingletonSupplier;
 
 /**
- * What a peer needs inside another application, which owns the process and the web server.
- * Grapevine's own service has a counterpart of this class, which replaces it.
+ * Configures a peer that is embedded in another application, which owns the process and the web
+ * server. Grapevine's standalone service replaces this class with its own configuration.
  */
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnMissingBean(type = "io.grapevine.service.ServiceConfiguration")
@@ -63,8 +63,9 @@ class EmbeddedConfiguration {
       ObjectProvider<DataSource> dataSource,
       @GrapevineDataSource ObjectProvider<DataSource> qualified,
       ObjectProvider<JdbcOperations> templates) {
-    // Spring Boot runs the application's migrations before it makes a JdbcTemplate. They must come
-    // first, since they may create its schema, and Flyway refuses one that has a foreign table.
+    // Force the application's migrations to run first: Spring Boot runs them before it creates a
+    // JdbcTemplate. They may create the application's schema, and Flyway rejects a schema that
+    // already contains an unknown table.
     templates.forEach(_ -> {});
     try {
       return new EmbeddedDefaults(
@@ -81,7 +82,7 @@ class EmbeddedConfiguration {
     }
   }
 
-  /** Submits jobs under the name of the application, which workers can allow or refuse. */
+  /** The client submits jobs under the application's name, which workers can allow or deny. */
   @Bean
   @ConditionalOnMissingBean(JobClient.class)
   PeerJobClient grapevineJobClient(BeanFactory beans, Environment environment) {
@@ -109,7 +110,7 @@ class EmbeddedConfiguration {
     return Client.isName(name) ? name : "application";
   }
 
-  /** Absent if the application has no database, or several and no primary one. */
+  /** Returns null if the application has no data source, or several without a primary one. */
   @Bean
   @Lazy(false)
   @Nullable JobTransactions grapevineTransactions(
@@ -134,8 +135,8 @@ class EmbeddedConfiguration {
 
   @Bean
   ApplicationLifecycle grapevineLifecycle(ConfigurableApplicationContext context, Peer peer) {
-    // The client looks its peer up late, so Spring must be told to destroy the client's users
-    // first.
+    // The client resolves its peer lazily, so declare the dependency explicitly. Spring then
+    // destroys the client's users before the peer.
     context.getBeanFactory().registerDependentBean("grapevinePeer", "grapevineJobClient");
     return new ApplicationLifecycle(context, peer);
   }
@@ -152,7 +153,7 @@ class EmbeddedConfiguration {
             });
   }
 
-  /** Copies what handlers log into the logs of their jobs, if the application uses Logback. */
+  /** Copies the handlers' log output into their jobs' logs, if the application uses Logback. */
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnClass(name = "ch.qos.logback.classic.LoggerContext")
   @ConditionalOnBooleanProperty(name = "grapevine.capture-logs", matchIfMissing = true)
@@ -164,8 +165,8 @@ class EmbeddedConfiguration {
   }
 
   /**
-   * A remote worker leaves this to others. The watch has its own client, since the application may
-   * replace the bean.
+   * Returns null on a remote worker, since only requesters manage schedules. The {@link
+   * HandlerWatch} has its own client, because the application may replace the client bean.
    */
   @Bean
   @Lazy(false)
@@ -212,7 +213,10 @@ class EmbeddedConfiguration {
                 : "are off");
   }
 
-  /** A duplicate leaves the network. The application goes on, and can still read its jobs. */
+  /**
+   * Disconnects a peer with a duplicate identity. The application keeps running and can still read
+   * its jobs.
+   */
   @Bean
   @Lazy(false)
   DuplicatePeerShutdown grapevineDuplicatePeerShutdown(Peer peer) {
@@ -224,7 +228,7 @@ class EmbeddedConfiguration {
         });
   }
 
-  /** Adds the component {@code grapevine} to the health of an application that has Actuator. */
+  /** Adds a {@code grapevine} health component if the application has Actuator. */
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnClass(HealthContributor.class)
   @ConditionalOnBooleanProperty(name = "management.health.grapevine.enabled", matchIfMissing = true)

@@ -36,16 +36,17 @@ import org.springframework.core.env.Environment;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * The settings of a peer inside another application, where they differ from those of the service. A
- * guest claims no fixed port, uses no multicast, and keeps its jobs in the application's database
- * if that is PostgreSQL.
+ * The default settings of an embedded peer, where they differ from the standalone service's. An
+ * embedded peer binds no fixed port, uses no multicast, and stores its jobs in the application's
+ * database if that is PostgreSQL.
  */
 final class EmbeddedDefaults implements Closeable {
   private static final Logger LOG = LoggerFactory.getLogger(EmbeddedDefaults.class);
 
   /**
-   * The schema in which the application works. One that does not exist yet is taken from the search
-   * path, and so is the one behind the store's own, which comes first for a user of that name.
+   * Queries the application's schema. Falls back to the search path if the schema does not exist
+   * yet, or if the current schema is the store's own, which happens when the database user is named
+   * {@code grapevine}.
    */
   private static final String CURRENT_SCHEMA =
       "SELECT coalesce(nullif(current_schema(), 'grapevine'),"
@@ -55,15 +56,17 @@ final class EmbeddedDefaults implements Closeable {
   private static final String STORE = "grapevine.storage.url";
   private static final String IDENTITY = "grapevine.identity.key-file";
 
-  /** The store keeps two connections of the pool, and two more are left to the application. */
-  private static final int SPARED_CONNECTIONS = 4;
+  /**
+   * Pool connections not counted as worker slots: two for the store and two for the application.
+   */
+  private static final int RESERVED_CONNECTIONS = 4;
 
-  private static final int USUAL_POOL_SIZE = 10;
+  private static final int DEFAULT_POOL_SIZE = 10;
   private static final int MAX_SLOTS = 16;
 
   private static final Path DATA = Path.of("grapevine-data");
 
-  /** The lock files that contexts in this process have. */
+  /** The lock files held by the application contexts in this process. */
   private static final Set<Path> CLAIMED = ConcurrentHashMap.newKeySet();
 
   private final Map<String, Object> values = new HashMap<>();
@@ -74,12 +77,12 @@ final class EmbeddedDefaults implements Closeable {
   private boolean hasFolder = true;
   private @Nullable String applicationSchema;
 
-  /** Gives up the data directory. */
+  /** Releases the data directory. */
   private Closeable directory = () -> {};
 
   /**
-   * @param dataSource the data source of the application; null if it has none, or no primary one
-   * @param qualified the data source that is marked for the store; null if there is none
+   * @param dataSource the application's data source; null if it has none, or no primary one
+   * @param qualified the {@link GrapevineDataSource}; null if there is none
    */
   EmbeddedDefaults(
       Environment environment, @Nullable DataSource dataSource, @Nullable DataSource qualified)
@@ -113,9 +116,9 @@ final class EmbeddedDefaults implements Closeable {
     }
     if (store == null && !isShared && dataSource != null && isDurable(dataSource)) {
       LOG.warn(
-          "Jobs are kept in a local file in {}, and not in the application's database, so they are"
-              + " lost with this disk. Put that folder on a volume and name the file in"
-              + " grapevine.storage.url, or name a PostgreSQL database there.",
+          "Jobs are kept in a local file in {} rather than in the application's database, so they"
+              + " are lost if this disk is lost. Put that folder on a persistent volume and set"
+              + " grapevine.storage.url to the file, or set it to a PostgreSQL database.",
           identity.toAbsolutePath().getParent());
     }
     values.put(IDENTITY, identity.toString());
@@ -128,10 +131,10 @@ final class EmbeddedDefaults implements Closeable {
         "grapevine.worker.slots",
         dataSource == null
             ? MAX_SLOTS
-            : Math.clamp((long) poolSize(dataSource) - SPARED_CONNECTIONS, 1, MAX_SLOTS));
+            : Math.clamp((long) poolSize(dataSource) - RESERVED_CONNECTIONS, 1, MAX_SLOTS));
   }
 
-  /** Makes a database the store, if it is PostgreSQL. */
+  /** Uses the data source as the store if it is PostgreSQL, and returns whether it is. */
   private boolean usePostgres(DataSource dataSource, boolean isQualified) throws SQLException {
     try (Connection connection = dataSource.getConnection();
         Statement query = connection.createStatement()) {
@@ -145,10 +148,10 @@ final class EmbeddedDefaults implements Closeable {
         applicationSchema = row.next() ? row.getString(1) : null;
       }
     }
-    if (poolSize(dataSource) < SPARED_CONNECTIONS) {
+    if (poolSize(dataSource) < RESERVED_CONNECTIONS) {
       throw new StartupException(
-          "Grapevine keeps two connections of the pool, which must have at least four. Raise its"
-              + " maximum-pool-size, or declare a @GrapevineDataSource.");
+          "The connection pool must have at least four connections, because Grapevine permanently"
+              + " holds two. Raise its maximum-pool-size, or declare a @GrapevineDataSource.");
     }
     values.put(STORE, databaseOf(dataSource));
     return true;
@@ -159,10 +162,10 @@ final class EmbeddedDefaults implements Closeable {
         dataSource.isWrapperFor(HikariDataSource.class)
             ? dataSource.unwrap(HikariDataSource.class).getMaximumPoolSize()
             : 0;
-    return size > 0 ? size : USUAL_POOL_SIZE;
+    return size > 0 ? size : DEFAULT_POOL_SIZE;
   }
 
-  /** The URL without its parameters. */
+  /** Returns the JDBC URL without its parameters. */
   private static String databaseOf(DataSource dataSource) throws SQLException {
     try (Connection connection = dataSource.getConnection()) {
       return String.valueOf(connection.getMetaData().getURL()).replaceFirst("\\?.*", "");
@@ -170,8 +173,9 @@ final class EmbeddedDefaults implements Closeable {
   }
 
   /**
-   * On PostgreSQL the folder only lets a restarted instance resume its jobs without waiting for its
-   * old lease to expire.
+   * Claims a data directory. If that fails and the directory is optional, returns a temporary path
+   * instead. With PostgreSQL the directory is optional: it only lets a restarted instance resume
+   * its jobs without waiting for its old lease to expire.
    */
   private Path folder(boolean isNeeded) throws IOException {
     try {
@@ -185,30 +189,31 @@ final class EmbeddedDefaults implements Closeable {
     }
   }
 
-  /** The file that is the store unless there is another one. */
+  /** The SQLite file that is used if no other store is configured. */
   Path sqliteFile() {
     return sqliteFile;
   }
 
-  /** Whether the identity is kept in a file. If not, each start has a new one. */
+  /** Whether the identity is stored in a file. If not, a new one is generated at every startup. */
   boolean hasFolder() {
     return hasFolder;
   }
 
-  /** The source of the store's connections; null if the store has a URL of its own. */
+  /** The store's connection pool; null if the store connects by its own URL. */
   @Nullable DataSource storePool() {
     return storePool;
   }
 
   /**
-   * Locks the first of the directories 1, 2, and so on that no running instance has. So instances
-   * can share a working directory, and one that restarts finds an identity and its jobs again.
+   * Locks the first of the directories 1, 2, and so on that no running instance holds. This lets
+   * instances share a working directory, and a restarted instance recover an identity and its jobs.
    */
   private Path claimDirectory() throws IOException {
     for (int number = 1; ; number++) {
       Path folder = DATA.resolve(String.valueOf(number));
       Path lock = folder.resolve("instance.lock").toAbsolutePath();
-      // Closing a second channel to the file would release the lock of this process.
+      // Check in memory first, since closing a second channel to the file would release this
+      // process's lock.
       if (CLAIMED.add(lock)) {
         PrivateFiles.createDirectoryOf(lock);
         FileChannel channel =
@@ -232,14 +237,14 @@ final class EmbeddedDefaults implements Closeable {
   }
 
   /**
-   * Refuses the store of another application in the same database, such as staging beside
-   * production.
+   * Throws if the store belongs to another application in the same database, as when staging and
+   * production share a database.
    */
-  void requireOwn(StoreNetwork store) {
+  void requireOwnStore(StoreNetwork store) {
     String first = applicationSchema == null ? null : store.applicationSchema(applicationSchema);
     if (!Objects.equals(first, applicationSchema)) {
       throw new StartupException(
-          "The jobs in the schema grapevine belong to the application with the schema %s, and this one has %s. Set grapevine.storage.schema to a new name for a store of its own, or to grapevine to share the jobs."
+          "The jobs in the schema grapevine belong to the application with the schema %s, but this application uses %s. Set grapevine.storage.schema to a new name for a separate store, or to grapevine to share the jobs."
               .formatted(first, applicationSchema));
     }
   }
@@ -249,17 +254,18 @@ final class EmbeddedDefaults implements Closeable {
   }
 
   /**
-   * The application's settings, followed by the defaults. A test has no say in store and network.
+   * Returns the application's property sources followed by the defaults. In test mode, the
+   * application's storage, identity and network settings are ignored.
    */
-  List<ConfigurationPropertySource> after(Iterable<ConfigurationPropertySource> given) {
+  List<ConfigurationPropertySource> withDefaults(Iterable<ConfigurationPropertySource> given) {
     List<ConfigurationPropertySource> sources = new ArrayList<>();
     given.forEach(
-        source -> sources.add(isTest ? source.filter(name -> !isOfPrivatePeer(name)) : source));
+        source -> sources.add(isTest ? source.filter(name -> !isIgnoredInTests(name)) : source));
     sources.add(new MapConfigurationPropertySource(values));
     return sources;
   }
 
-  private static boolean isOfPrivatePeer(ConfigurationPropertyName name) {
+  private static boolean isIgnoredInTests(ConfigurationPropertyName name) {
     return Stream.of("storage", "identity", "network")
         .anyMatch(group -> ConfigurationPropertyName.of("grapevine." + group).isAncestorOf(name));
   }

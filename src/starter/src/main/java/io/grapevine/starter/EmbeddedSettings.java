@@ -13,12 +13,12 @@ import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
- * Checks the settings of a peer inside another application, and supplies the checked records as the
+ * Validates the settings of an embedded peer, and supplies the validated records as the
  * {@code @ConfigurationProperties} beans.
  *
- * <p>If Spring bound them a second time, it would need Grapevine's converters in the application's
- * conversion service. That service is not Grapevine's to change, and the application may replace
- * it.
+ * <p>If Spring bound them again, Grapevine's converters would have to be registered in the
+ * application's conversion service. Grapevine must not modify that service, and the application may
+ * replace it.
  */
 final class EmbeddedSettings implements BeanFactoryPostProcessor {
   private final ConfigurableEnvironment environment;
@@ -38,7 +38,7 @@ final class EmbeddedSettings implements BeanFactoryPostProcessor {
                         environment,
                         beans
                             .getBean(EmbeddedDefaults.class)
-                            .after(ConfigurationPropertySources.get(environment))));
+                            .withDefaults(ConfigurationPropertySources.get(environment))));
     List<Class<?>> records = AutoConfigurations.settings();
     for (String name : beans.getBeanDefinitionNames()) {
       if (beans.getBeanDefinition(name) instanceof AbstractBeanDefinition definition

@@ -12,7 +12,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.context.ApplicationContext;
 
-/** Publishes the {@link JobFailedEvent}s on a thread of its own, since listeners may block. */
+/** Publishes {@link JobFailedEvent}s on a dedicated thread, since listeners may block. */
 final class FailureEvents implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(FailureEvents.class);
   private static final int MAX_WAITING = 10_000;
@@ -25,7 +25,7 @@ final class FailureEvents implements AutoCloseable {
           TimeUnit.MINUTES,
           new LinkedBlockingQueue<>(MAX_WAITING),
           Thread.ofPlatform().daemon().name("grapevine-events").factory(),
-          (_, _) -> LOG.warn("A JobFailedEvent is dropped, because its listeners are too slow"));
+          (_, _) -> LOG.warn("A JobFailedEvent was dropped because its listeners are too slow"));
   private final Runnable unwatch;
 
   FailureEvents(PeerCoordination peer, ApplicationContext application) {
@@ -49,7 +49,7 @@ final class FailureEvents implements AutoCloseable {
               job ->
                   application.publishEvent(new JobFailedEvent(ClientViews.job(job, peer.names()))));
     } catch (RuntimeException failed) {
-      LOG.warn("The failure of job {} has not reached all listeners", id, failed);
+      LOG.warn("The JobFailedEvent for job {} could not be delivered to all listeners", id, failed);
     }
   }
 

@@ -9,7 +9,7 @@ import org.springframework.beans.factory.annotation.Qualifier;
 
 /**
  * Marks the {@code DataSource} bean of the PostgreSQL database that stores the jobs, if that is not
- * the primary one. The store keeps two of its connections.
+ * the primary data source. The store permanently holds two of its connections.
  */
 @Target({ElementType.METHOD, ElementType.PARAMETER, ElementType.TYPE})
 @Retention(RetentionPolicy.RUNTIME)

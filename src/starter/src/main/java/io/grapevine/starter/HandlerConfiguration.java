@@ -19,14 +19,14 @@ import org.springframework.context.annotation.Configuration;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The work types of this peer: the beans and their annotated methods, and those of each {@link
+ * Collects this peer's work types from handler beans, annotated methods and every {@link
  * HandlerSource}.
  */
 @Configuration(proxyBeanMethods = false)
 class HandlerConfiguration {
   private static final int MAX_ECHOES = 64;
 
-  /** As a property or as an environment variable. */
+  /** Matches the names of secret settings, in both property and environment variable form. */
   private static final Pattern SECRET =
       Pattern.compile("grapevine[._](http[._]endpoints.+headers|[a-z-]+[._](key|invitation)$)");
 
@@ -69,8 +69,8 @@ class HandlerConfiguration {
   @ConditionalOnClass(SanitizingFunction.class)
   static class ActuatorConfiguration {
     /**
-     * Hides the headers of endpoints, and each setting {@code grapevine.*.key}, even if Actuator is
-     * configured to show all values.
+     * Masks endpoint headers, invitations and every {@code grapevine.*.key} setting, even if
+     * Actuator is configured to show all values.
      */
     @Bean
     SanitizingFunction grapevineHiddenKeys() {

@@ -3,7 +3,9 @@ package io.grapevine.starter;
 import io.grapevine.work.WorkHandler;
 import java.util.List;
 
-/** A bean of this type adds handlers that are no beans, such as one for each HTTP endpoint. */
+/**
+ * A bean that contributes handlers which are not beans themselves, such as one per HTTP endpoint.
+ */
 @FunctionalInterface
 public interface HandlerSource {
   List<? extends WorkHandler> handlers();

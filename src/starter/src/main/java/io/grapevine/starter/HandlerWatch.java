@@ -22,20 +22,20 @@ import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 
 /**
- * Keeps the store in step with the handlers of an application, which change from one deployment to
- * the next.
+ * Keeps the stored schedules in sync with an application's handlers, which change between
+ * deployments.
  *
- * <p>For example, a release removes a scheduled method. While an old instance still runs, the
- * schedule stays. A few seconds after the last one has stopped, a new instance deletes it. If jobs
- * of that type are left, the log says once that no handler takes them.
+ * <p>For example, suppose a release removes a scheduled method. The schedule remains while any old
+ * instance is running. A few seconds after the last one stops, a new instance deletes it. If jobs
+ * of that type remain, a warning that they have no handler is logged once.
  */
 final class HandlerWatch implements SmartInitializingSingleton, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(HandlerWatch.class);
   private static final Duration INTERVAL = Duration.ofSeconds(5);
 
   /**
-   * A worker has this long to announce itself, after this instance has started and after a job
-   * became due.
+   * How long to wait for a worker to announce itself before warning of unhandled jobs. Applies both
+   * after this instance starts and after a job becomes due.
    */
   private static final Duration GRACE = Duration.ofSeconds(10);
 
@@ -62,7 +62,8 @@ final class HandlerWatch implements SmartInitializingSingleton, AutoCloseable {
     this.handlers = handlers;
     this.store = store;
     this.startedAt = peer.coordination().now();
-    // Until the first check, the store may have schedules that this release has removed or changed.
+    // Do not fire the declared schedules before the first check, because the store may still have
+    // some that this release has removed or changed.
     peer.schedules().setFiresAnnotated(false);
   }
 
@@ -77,7 +78,7 @@ final class HandlerWatch implements SmartInitializingSingleton, AutoCloseable {
         peer.peerId(),
         declared.entrySet().stream().map(it -> declaration(it.getKey(), it.getValue())).toList());
     store.declarations().forEach(this::requireNoConflict);
-    // A release that fails to start must change no schedule.
+    // A release that fails to start must not change any schedule.
     lifecycle.whenReady(
         () -> {
           declared.forEach(this::put);
@@ -90,8 +91,8 @@ final class HandlerWatch implements SmartInitializingSingleton, AutoCloseable {
   }
 
   /**
-   * A job goes to any handler of its type, so each application would run its method at the other's
-   * times.
+   * Throws if another application declares a schedule with the same name. A job can run on any
+   * handler of its type, so each application's method would also run on the other's schedule.
    */
   private void requireNoConflict(Declaration other) {
     if (declared.containsKey(other.name()) && !other.application().equals(jobs.name())) {
@@ -102,7 +103,7 @@ final class HandlerWatch implements SmartInitializingSingleton, AutoCloseable {
   }
 
   private void put(String type, Cron cron) {
-    // After the application was renamed, the schedule exists under its former name.
+    // If the application was renamed, the schedule is still stored under the old application name.
     List<Schedule> former =
         ownOrAnnotated().filter(it -> it.id().name().equals(type) && !jobs.isOwn(it)).toList();
     former.forEach(it -> peer.schedules().delete(it.id()));
@@ -118,22 +119,22 @@ final class HandlerWatch implements SmartInitializingSingleton, AutoCloseable {
   }
 
   private void check() {
-    List<Declaration> living = store.declarations();
+    List<Declaration> liveDeclarations = store.declarations();
     Map<String, Cron> missing = new TreeMap<>(declared);
     for (Schedule schedule : ownOrAnnotated().toList()) {
       String name = schedule.id().name();
-      if (missing.containsKey(name) && isOutdated(schedule, living)) {
+      if (missing.containsKey(name) && isOutdated(schedule, liveDeclarations)) {
         continue;
       }
       if (missing.remove(name) == null
           && schedule.origin() == Schedule.Origin.ANNOTATION
           && (declared.containsKey(name)
               || (jobs.isOwn(schedule)
-                  && living.stream().noneMatch(it -> it.name().equals(name))))) {
+                  && liveDeclarations.stream().noneMatch(it -> it.name().equals(name))))) {
         peer.schedules().delete(schedule.id());
         LOG.info(
-            "The schedule {} is deleted, because no instance declares it any more, or it exists"
-                + " twice",
+            "The schedule {} was deleted, because no instance declares it any more or it is a"
+                + " duplicate",
             name);
       }
     }
@@ -142,12 +143,16 @@ final class HandlerWatch implements SmartInitializingSingleton, AutoCloseable {
     reportUnhandled();
   }
 
-  /** Whether the times are those of a release that no longer runs, as after a rollback. */
-  private boolean isOutdated(Schedule schedule, List<Declaration> living) {
+  /**
+   * Whether the schedule's cron expression is from a release that no longer runs, as after a
+   * rollback.
+   */
+  private boolean isOutdated(Schedule schedule, List<Declaration> liveDeclarations) {
     return schedule.origin() == Schedule.Origin.ANNOTATION
         && jobs.isOwn(schedule)
         && (schedule.definition() == null
-            || !living.contains(declaration(schedule.id().name(), schedule.definition().cron())));
+            || !liveDeclarations.contains(
+                declaration(schedule.id().name(), schedule.definition().cron())));
   }
 
   private void reportUnhandled() {
@@ -162,8 +167,8 @@ final class HandlerWatch implements SmartInitializingSingleton, AutoCloseable {
         (type, due) -> {
           if (startedAt.isBefore(before) && due.since().isBefore(before) && reported.add(type)) {
             LOG.warn(
-                "{} jobs of the type {} wait, and no instance or worker has a handler for it. Check"
-                    + " its name, or start its worker.",
+                "{} jobs of type {} are waiting, but no instance or worker has a handler for that"
+                    + " type. Check the type name, or start a worker for it.",
                 due.jobs(),
                 type);
           }

@@ -17,15 +17,17 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Adds each line that is logged on the thread of a handler to the log of its job. It uses the
- * encoder and the filters of the application's own log, so what is masked there is masked here.
- * Without such a log it copies nothing.
+ * Copies everything logged on a handler's thread to the job's log. It uses the encoder and filters
+ * of the application's own appender, so anything masked there is also masked here. If there is no
+ * such appender, nothing is copied.
  */
 final class JobLogAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
   private static final String NAME = "GRAPEVINE_JOB";
   private static final Pattern COLOUR = Pattern.compile("\\e\\[[0-9;]*m");
 
-  /** The appender has no state, so one serves all contexts of a process. */
+  /**
+   * Installs the appender once per process. It is stateless, so all application contexts share it.
+   */
   static synchronized void install() {
     if (LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME) instanceof Logger root
         && root.getAppender(NAME) == null) {
@@ -39,7 +41,7 @@ final class JobLogAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
 
   @Override
   protected void append(ILoggingEvent event) {
-    // The failure of a handler is stored with its attempt already.
+    // Skip the message about a handler's failure, which is already stored with the attempt.
     CurrentJob.get()
         .filter(_ -> !event.getLoggerName().equals(MethodHandler.class.getName()))
         .ifPresent(job -> job.context().log(format(event)));

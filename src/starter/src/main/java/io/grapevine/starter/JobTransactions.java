@@ -30,21 +30,22 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Makes jobs part of the application's transactions, so that the commit decides whether they exist.
- * {@link DirectInsertion} does that if the store is in the application's database, and the {@link
- * TransactionalOutbox} if it is not. Safe for use by many threads.
+ * Enlists job submissions in the application's transactions, so that a job exists only if its
+ * transaction commits. {@link DirectInsertion} is used if the store is in the application's
+ * database, and {@link TransactionalOutbox} otherwise. Thread-safe.
  */
 abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutbox {
   final DataSource dataSource;
   final PeerCoordination peer;
 
-  /** The jobs of open transactions, with the thread that has submitted them. */
+  /** The jobs in open transactions, each with the thread that submitted it. */
   private final Map<JobId, Thread> open = new ConcurrentHashMap<>();
 
   /**
-   * A job of a transaction. It may have been rolled back to a savepoint that Spring does not know.
+   * A job submitted in a transaction. It may since have been rolled back to a savepoint that Spring
+   * does not manage.
    *
-   * @param afterCommit a callback that tells the store of the job
+   * @param afterCommit a callback that notifies the store of the job after the commit
    */
   record Added(JobEvent.Submitted entry, JobRequest.@Nullable Key key, Runnable afterCommit) {}
 
@@ -54,12 +55,12 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
   }
 
   /**
-   * Submits a job with the caller's transaction, or at once if there is none that includes the
-   * application's database. The answer is the one that the peer would give.
+   * Submits a job in the caller's transaction, or immediately if no transaction includes the
+   * application's database. Returns the same response as a direct submission to the peer.
    */
   Submission submit(JobRequest request) {
     if (!isInTransaction()) {
-      return submitAtOnce(request);
+      return submitImmediately(request);
     }
     if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
       throw new IllegalStateException("A job cannot be submitted in a read-only transaction.");
@@ -67,22 +68,23 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
     return submitInTransaction(request);
   }
 
-  Submission submitAtOnce(JobRequest request) {
+  Submission submitImmediately(JobRequest request) {
     return peer.submit(request);
   }
 
   abstract Submission submitInTransaction(JobRequest request);
 
-  /** Runs after a commit, while the caller still has its connection. It must not wait. */
+  /** Called after a commit, while the caller still holds its connection. Must not block. */
   abstract void committed(List<Added> jobs);
 
-  /** Whether a job is not in the store, but may get there. */
+  /** Whether a job is not in the store yet, but may still be committed or relayed to it. */
   boolean isPending(JobId job) {
     return open.containsKey(job);
   }
 
   /**
-   * Waits briefly if a committed job is just entering the store, so that its submitter finds it.
+   * Waits briefly if a committed job is being written to the store, so that its submitter can find
+   * it.
    */
   void awaitArrival(JobId job) {}
 
@@ -91,7 +93,7 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
     return Thread.currentThread().equals(open.get(job));
   }
 
-  /** Notes a job of the caller's transaction. */
+  /** Records a job as part of the caller's transaction. */
   void add(Added job) {
     open.put(job.entry().job(), Thread.currentThread());
     transaction().jobs.put(job.entry().job(), job);
@@ -101,18 +103,19 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
   }
 
   /** Whether a job was submitted in the caller's transaction. */
-  boolean isOfTransaction(JobId job) {
+  boolean isInCurrentTransaction(JobId job) {
     return transaction().jobs.containsKey(job);
   }
 
-  /** The job of the caller's transaction that has this key. */
-  Optional<Added> ofTransaction(JobRequest.Key key) {
+  /** Returns the job with this idempotency key from the caller's transaction, if any. */
+  Optional<Added> findInCurrentTransaction(JobRequest.Key key) {
     return Optional.ofNullable(transaction().byKey.get(key.value()));
   }
 
   /**
-   * Watches each commit. In {@code afterCommit}, Spring still shows the transaction as active,
-   * although nothing would commit a job that joins it.
+   * Returns a listener that tracks every commit. This is needed because Spring still reports the
+   * transaction as active during {@code afterCommit}, although a job submitted at that point would
+   * never be committed.
    */
   TransactionExecutionListener commitListener() {
     return new TransactionExecutionListener() {
@@ -155,10 +158,7 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
       return JobTransactions.this == owner;
     }
 
-    /**
-     * Before the application's own callbacks, whatever their order, since they may submit or ask
-     * for jobs.
-     */
+    /** Runs before all of the application's callbacks, since those may submit or query jobs. */
     @Override
     public int getOrder() {
       return HIGHEST_PRECEDENCE;
@@ -169,7 +169,7 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
       savepoints.put(savepoint, jobs.size());
     }
 
-    /** A savepoint that is unknown here was set before the first job. */
+    /** Discards the jobs added since the savepoint. An unknown savepoint predates the first job. */
     @Override
     public void savepointRollback(Object savepoint) {
       while (jobs.size() > savepoints.getOrDefault(savepoint, 0)) {
@@ -186,8 +186,8 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
       try {
         if (status == STATUS_COMMITTED && !jobs.isEmpty()) {
           if (!isCommitted) {
-            // These jobs came after the commit of a manager that is no bean, and so has no
-            // listener.
+            // These jobs were submitted after the commit. That went unnoticed because the
+            // transaction manager is not a bean and so has no listener. Commit them now.
             new JdbcTemplate(dataSource)
                 .execute(
                     (Connection late) -> {
@@ -204,12 +204,12 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
   }
 
   /**
-   * Whether the statements of this thread are part of a transaction.
+   * Whether this thread's statements are part of a transaction.
    *
-   * @throws IllegalStateException if that cannot be told
+   * @throws IllegalStateException if that cannot be determined
    */
   boolean isInTransaction() {
-    // After the commit, Spring ends the synchronization before it gives the connection back.
+    // After the commit, Spring clears the synchronization before it releases the connection.
     if (!TransactionSynchronizationManager.isActualTransactionActive()
         || !TransactionSynchronizationManager.isSynchronizationActive()
         || transaction().isCommitted) {
@@ -224,8 +224,9 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
     try {
       if (!isBound && !connection.getAutoCommit()) {
         throw new IllegalStateException(
-            "This transaction may not include the primary DataSource, so nothing might commit the"
-                + " job. Submit it in a transaction of that DataSource, or outside any.");
+            "This transaction may not include the primary DataSource, so the job might never be"
+                + " committed. Submit it in a transaction on that DataSource, or outside a"
+                + " transaction.");
       }
       return !connection.getAutoCommit();
     } catch (SQLException broken) {

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.ServiceLoader;
 import org.springframework.core.env.PropertyResolver;
 
-/** Finds the adapter for jvm-libp2p, and refuses the settings that it cannot honour. */
+/** Loads the jvm-libp2p adapter, and rejects settings that it does not support. */
 final class JvmLibp2pSupport {
   private JvmLibp2pSupport() {}
 
@@ -33,11 +33,13 @@ final class JvmLibp2pSupport {
   }
 
   /**
-   * Checks the settings before the peer has created a private network that it could not use.
+   * Checks the settings. Called early, so that the peer does not create a private network that it
+   * cannot use.
    *
-   * @param keyFile the file of the peer's identity
+   * @param keyFile the peer's identity key file
    * @param given the resolver that distinguishes the operator's settings from the defaults
-   * @throws StartupException if the adapter is missing, or with all reasons why it cannot start
+   * @throws StartupException if the adapter is missing, or any setting is unsupported; the message
+   *     lists all such settings
    */
   static void check(
       NetworkProperties network,
@@ -62,17 +64,17 @@ final class JvmLibp2pSupport {
     List<String> reasons = new ArrayList<>();
     if (MembershipLoader.isPrivate(network, keyFile)) {
       reasons.add(
-          "jvm-libp2p has no pre-shared keys, so the peer cannot be in a private network, by"
-              + " invitation, by a secret or by grapevine.network.key-file. Set"
-              + " grapevine.network.open=true on all peers, and let a firewall keep strangers"
-              + " out.");
+          "jvm-libp2p does not support pre-shared keys, so the peer cannot join a private network"
+              + " with an invitation, a secret or grapevine.network.key-file. Set"
+              + " grapevine.network.open=true on all peers, and use a firewall to block untrusted"
+              + " peers.");
     }
     if (!access.toAccessList().equals(AccessList.ALL)) {
       reasons.add(
           "The adapter does not filter connections. Remove grapevine.network.access, and use a"
               + " firewall.");
     }
-    // This is on by default, where it means "if possible".
+    // Reject mDNS only if it is set explicitly. The default of true means "if supported".
     if (given.getProperty("grapevine.network.mdns", Boolean.class, false)) {
       reasons.add(
           "The adapter does not find peers by multicast DNS. Remove grapevine.network.mdns, and"
@@ -88,20 +90,20 @@ final class JvmLibp2pSupport {
     for (Multiaddr address : network.listen()) {
       if (!address.isPlainTcp() || address.ip().isEmpty()) {
         reasons.add(
-            "grapevine.network.listen has %s, but the adapter listens only at /ip4 or /ip6 with /tcp."
+            "grapevine.network.listen contains %s, but the adapter listens only on /ip4 or /ip6 with /tcp."
                 .formatted(address));
       }
     }
     for (Multiaddr address : network.bootstrap()) {
       if (!isDialable(address)) {
         reasons.add(
-            ("grapevine.network.bootstrap has %s, but the adapter dials only /ip4, /ip6, /dns4 or"
-                    + " /dns6 with /tcp, and uses no relay.")
+            ("grapevine.network.bootstrap contains %s, but the adapter dials only /ip4, /ip6, /dns4"
+                    + " or /dns6 with /tcp, and uses no relay.")
                 .formatted(address));
       } else if (address.peer().isEmpty()) {
         reasons.add(
-            ("grapevine.network.bootstrap has %s, but jvm-libp2p dials only a peer whose id it"
-                    + " knows. Append /p2p/ and the id that the other peer logs at its start.")
+            ("grapevine.network.bootstrap contains %s, but jvm-libp2p dials only a peer whose id it"
+                    + " knows. Append /p2p/ and the id that the other peer logs at startup.")
                 .formatted(address));
       }
     }

@@ -6,15 +6,15 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /**
- * Further peers in this process, for trials. Each has its own identity, host and port, and they
- * talk over TCP.
+ * Additional peers that run in this process, for experiments. Each has its own identity, host and
+ * port, and they communicate over TCP.
  *
- * @param workers the peers beside the first one
- * @param databases the temporary stores of the workers
+ * @param workers the peers other than the main one
+ * @param databases the workers' temporary stores
  */
 public record LocalNetwork(List<Peer> workers, List<Database> databases) implements AutoCloseable {
 
-  /** Closes all at the same time, since each may wait for running work. */
+  /** Closes all workers in parallel, since each may wait for running jobs. */
   @Override
   public void close() {
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {

@@ -29,8 +29,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the private network of a peer at the start. A peer that listens beyond loopback is open to
- * all peers only if {@code grapevine.network.open} is true.
+ * Loads a peer's private network at startup. A peer that listens beyond loopback accepts arbitrary
+ * peers only if {@code grapevine.network.open} is true.
  */
 final class MembershipLoader {
   private static final Logger LOG = LoggerFactory.getLogger(MembershipLoader.class);
@@ -38,10 +38,11 @@ final class MembershipLoader {
   private MembershipLoader() {}
 
   /**
-   * The network of the peer.
+   * Loads, joins or creates the peer's network.
    *
-   * @param keyFile the file of the identity, beside which the peer keeps its network
-   * @throws StartupException if the peer has peers to dial and no key, or a key cannot be read
+   * @param keyFile the identity key file, next to which the membership file is stored
+   * @throws StartupException if the peer has bootstrap addresses but no network key, or a key
+   *     cannot be read
    */
   static Membership of(NetworkProperties properties, KeyPair identity, Path keyFile) {
     try {
@@ -59,7 +60,7 @@ final class MembershipLoader {
       }
       MembershipFile file = MembershipFile.beside(keyFile);
       if (Files.notExists(file.path())) {
-        found(properties, identity, file);
+        createNetwork(properties, identity, file);
       }
       return Membership.load(identity, file, InstantSource.system());
     } catch (IOException unusable) {
@@ -67,14 +68,17 @@ final class MembershipLoader {
     }
   }
 
-  /** Whether this peer is in a network by a setting or its own file, and not by its store. */
+  /**
+   * Whether this peer's network is defined by a setting or its membership file, rather than by its
+   * store.
+   */
   private static boolean hasOwnNetwork(NetworkProperties properties, Path keyFile) {
     return properties.hasKey() || Files.exists(MembershipFile.beside(keyFile).path());
   }
 
   /**
-   * The network of a cluster, or of the application that owns the store; empty if there is none, or
-   * if this peer has another.
+   * Returns the network that is kept in the store, for a cluster or for the application that owns
+   * the store. Returns empty if there is none, or if this peer is configured for another network.
    *
    * @param isEmbedded whether this peer is an instance of an application
    */
@@ -82,7 +86,7 @@ final class MembershipLoader {
       NetworkProperties properties, Path keyFile, Persistence persistence, boolean isEmbedded) {
     if (isEmbedded && properties.open()) {
       throw new StartupException(
-          "An application cannot have grapevine.network.open, because any process could then call"
+          "An application cannot use grapevine.network.open, because any process could then call"
               + " its handlers. Remove it, and invite workers from the dashboard.");
     }
     try {
@@ -105,7 +109,7 @@ final class MembershipLoader {
     }
   }
 
-  /** Redeems the invitation at the first start. Later starts find the membership in its file. */
+  /** Redeems the invitation on first startup. Later startups load the membership from its file. */
   private static Membership join(
       NetworkProperties properties, KeyPair identity, MembershipFile file) throws IOException {
     Invitation given = properties.invited();
@@ -114,7 +118,7 @@ final class MembershipLoader {
         JoinClient.join(given, identity, file);
       } catch (MembershipException | DialException failed) {
         throw new IOException(
-            "This peer cannot join with grapevine.network.invitation: %s An invitation works once, so keep %s on a volume."
+            "This peer cannot join with grapevine.network.invitation: %s An invitation can be used only once, so keep %s on a persistent volume."
                 .formatted(failed.getMessage(), file.path().toAbsolutePath().getParent()),
             failed);
       }
@@ -122,7 +126,7 @@ final class MembershipLoader {
     return Membership.load(identity, file, InstantSource.system());
   }
 
-  /** Whether the peer has a pre-shared key, or would create one at its start. */
+  /** Whether the peer has a pre-shared key, or would create one at startup. */
   static boolean isPrivate(NetworkProperties properties, Path keyFile) {
     return !properties.open()
         && (properties.hasKey()
@@ -135,15 +139,15 @@ final class MembershipLoader {
         .anyMatch(address -> address.ip().map(ip -> !ip.isLoopbackAddress()).orElse(true));
   }
 
-  private static void found(NetworkProperties properties, KeyPair identity, MembershipFile file)
-      throws IOException {
+  private static void createNetwork(
+      NetworkProperties properties, KeyPair identity, MembershipFile file) throws IOException {
     if (!properties.bootstrap().isEmpty()) {
       throw new StartupException(
           """
           This peer has no key for the network of %s. Do one of these:
           - Run `grapevine invite --member` on an administrator of that network, and `grapevine serve --join` here with the line that it prints.
-          - Set grapevine.network.secret-file or key-file as on the peers of that network.
-          - Set grapevine.network.open=true on all peers, if every peer that reaches them may give work and take it.\
+          - Set grapevine.network.secret-file or key-file to match the peers of that network.
+          - Set grapevine.network.open=true on all peers, if any peer that can reach them may submit and run jobs.\
           """
               .formatted(
                   properties.bootstrap().stream()
@@ -151,10 +155,13 @@ final class MembershipLoader {
                       .collect(Collectors.joining(", "))));
     }
     Membership.found(identity, file);
-    LOG.info("This peer begins a new network. To add a worker, run: grapevine invite TYPE...");
+    LOG.info("This peer created a new network. To add a worker, run: grapevine invite TYPE...");
   }
 
-  /** Peers that share the file and start together agree on one secret. */
+  /**
+   * Reads the secret, creating the file if necessary. Peers that race to create it get the same
+   * secret.
+   */
   private static ClusterSecret readSecret(Path file) {
     try {
       if (!Files.exists(file)) {
@@ -169,13 +176,15 @@ final class MembershipLoader {
       return secret;
     } catch (IOException unusable) {
       throw new StartupException(
-          "The file %s, which grapevine.network.secret-file names, cannot be used: %s. It must be readable, and have a text such as the output of `openssl rand -hex 32`."
+          "The file %s (grapevine.network.secret-file) cannot be used: %s. It must be readable and contain a secret such as the output of `openssl rand -hex 32`."
               .formatted(file, unusable),
           unusable);
     }
   }
 
-  /** Peers that share the file and start together agree on one key. */
+  /**
+   * Reads the keys, creating the file if necessary. Peers that race to create it get the same key.
+   */
   private static List<PreSharedKey> readOrCreate(Path file) throws IOException {
     if (!Files.exists(file)) {
       SecretFile.createIfAbsent(
@@ -185,12 +194,12 @@ final class MembershipLoader {
       return PreSharedKey.parseAll(Files.readString(file));
     } catch (MalformedException wrong) {
       throw new IOException(
-          "The network key in %s, which grapevine.network.key-file names, is broken: %s."
+          "The network key in %s (grapevine.network.key-file) is malformed: %s."
               .formatted(file, wrong.getMessage()),
           wrong);
     } catch (IOException unreadable) {
       throw new IOException(
-          "The network key in %s, which grapevine.network.key-file names, cannot be read: %s."
+          "The network key in %s (grapevine.network.key-file) cannot be read: %s."
               .formatted(file, unreadable),
           unreadable);
     }

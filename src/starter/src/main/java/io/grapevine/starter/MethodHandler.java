@@ -77,17 +77,17 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JavaType;
 
 /**
- * The work type of a {@link JobHandler} method. The bean is looked up for each job, so it may
- * depend on the peer, which depends on its handlers.
+ * Adapts a {@link JobHandler} method to a work handler. The bean is looked up for each job, so it
+ * can depend on the peer without creating a dependency cycle.
  */
 final class MethodHandler implements WorkHandler {
 
   private static final Logger LOG = LoggerFactory.getLogger(MethodHandler.class);
 
-  /** A stored stack trace has so many frames of each cause. */
+  /** Maximum number of frames per cause in a stored stack trace, apart from the handler's own. */
   private static final int MAX_FRAMES = 12;
 
-  /** A chain of causes may have a cycle. */
+  /** Maximum number of causes to inspect, since a cause chain may be cyclic. */
   private static final int MAX_CAUSES = 100;
 
   private final BeanFactory beans;
@@ -120,11 +120,11 @@ final class MethodHandler implements WorkHandler {
         SingletonSupplier.of(
             () -> beans.getBeanProvider(JobInterceptor.class).orderedStream().toList());
     this.json = beans.getBean(Payloads.class);
-    Duration pause = duration(resolve(beans, declared.backoff()));
+    Duration backoff = duration(resolve(beans, declared.backoff()));
     this.defaults =
         JobOptions.builder()
             .maxAttempts(declared.maxAttempts() == 0 ? null : declared.maxAttempts())
-            .backoff(pause == null ? null : BackoffPolicy.of(pause, null))
+            .backoff(backoff == null ? null : BackoffPolicy.of(backoff, null))
             .attemptTimeout(duration(resolve(beans, declared.attemptTimeout())))
             .build();
     int maxAttempts = beans.getBean(JobProperties.class).maxAttempts();
@@ -145,9 +145,11 @@ final class MethodHandler implements WorkHandler {
     require(
         Stream.of(method.getParameterTypes())
             .noneMatch(it -> it.getName().equals("kotlin.coroutines.Continuation")),
-        "it must not be a suspend function. Use runBlocking in an ordinary one");
+        "it must not be a suspend function. Use runBlocking in a regular function");
     require(payloads.size() <= 1, "it may take one payload and a JobContext, and nothing else");
-    require(cron == null || payloads.isEmpty(), "it has a cron expression, so it gets no payload");
+    require(
+        cron == null || payloads.isEmpty(),
+        "it has a cron expression, so it must not take a payload");
     require(cron == null || Schedule.isName(type.name()), "its name is too long for a schedule");
     requireSynchronous(method, beanType);
     Stream.of(method.getParameterTypes()).forEach(PathModule::requireNoStream);
@@ -173,7 +175,9 @@ final class MethodHandler implements WorkHandler {
         .toArray(Annotation[]::new);
   }
 
-  /** The result of a job that splits is that of its children, so it is unknown here. */
+  /**
+   * Returns the result's schema. It is empty for a fan-out, whose result depends on the children.
+   */
   private String resultSchemaOf(Type returned) {
     JavaType result = json.json().constructType(returned);
     boolean isValue =
@@ -213,7 +217,10 @@ final class MethodHandler implements WorkHandler {
     return handlers;
   }
 
-  /** A job ends when its method returns, so work that continues afterwards could fail unnoticed. */
+  /**
+   * Rejects asynchronous methods. A job finishes when its method returns, so any later failure
+   * would go unnoticed.
+   */
   private static void requireSynchronous(Method method, Class<?> beanType) {
     require(
         !AnnotatedElementUtils.hasAnnotation(method, Async.class)
@@ -221,7 +228,8 @@ final class MethodHandler implements WorkHandler {
         "it must not be @Async, since a job already runs in the background");
     require(
         !isDeferred(GenericTypeResolver.resolveReturnType(method, beanType)),
-        "it must return its result, and not a future or a publisher. Wait for that in the method");
+        "it must return its result, not a future or a publisher. Wait for the result inside the"
+            + " method");
   }
 
   private static boolean isDeferred(Class<?> type) {
@@ -242,7 +250,8 @@ final class MethodHandler implements WorkHandler {
           : new Cron(expression, zone.isEmpty() ? ZoneId.systemDefault() : ZoneId.of(zone));
     } catch (IllegalArgumentException wrong) {
       throw new IllegalArgumentException(
-          "its cron expression '%s' is wrong: %s".formatted(expression, wrong.getMessage()), wrong);
+          "its cron expression '%s' is invalid: %s".formatted(expression, wrong.getMessage()),
+          wrong);
     }
   }
 
@@ -291,7 +300,7 @@ final class MethodHandler implements WorkHandler {
     return resultSchema;
   }
 
-  /** The texts of Swagger's {@code @Operation}, which the application need not have. */
+  /** Returns the summary and description from Swagger's optional {@code @Operation} annotation. */
   @Override
   public String description() {
     var operation =
@@ -310,16 +319,15 @@ final class MethodHandler implements WorkHandler {
 
   @Override
   public WorkResult run(WorkContext job) {
-    // With a tool that reloads classes, this is not the loader of Grapevine's. The runner resets
-    // it.
+    // With a class-reloading tool, the handler's class loader differs from Grapevine's. The runner
+    // restores the previous loader.
     Thread.currentThread().setContextClassLoader(method.getDeclaringClass().getClassLoader());
     MDC.put("jobId", job.attempt().job().toString());
     MDC.put("jobType", type.name());
     try {
       Object returned = intercept(new ClientViews.Context(type.name(), job), interceptors.get());
-      Thread
-          .interrupted(); // The method is done, so an interrupt that it has ignored must not spoil
-      // its result.
+      // Clear any interrupt that the method ignored, so that it cannot break reading the result.
+      Thread.interrupted();
       return returned instanceof FanOut list ? listOf(list) : resultOf(returned);
     } catch (InvocationTargetException thrown) {
       throw failure(requireNonNullElse(thrown.getCause(), thrown), job);
@@ -349,7 +357,10 @@ final class MethodHandler implements WorkHandler {
     return invocable.invoke(bean, argumentsFor(bean, context));
   }
 
-  /** The job is retried after a rejection, since another release may accept its payload. */
+  /**
+   * Builds the method's arguments. An invalid payload is a retryable failure, since another release
+   * may accept it.
+   */
   private @Nullable Object[] argumentsFor(Object bean, ClientViews.Context context) {
     try {
       WorkContext job = context.job();
@@ -396,7 +407,7 @@ final class MethodHandler implements WorkHandler {
         || request.idempotencyKey() != null
         || request.isBatch()) {
       throw WorkException.permanent(
-          "A child of the type %s may have only requirements, and options for time and attempts."
+          "A child of type %s may set only requirements, timing options and attempt options."
               .formatted(request.type()));
     }
     return new Child(request.type(), request.payload(), request.options(), isLast, resultsIn);
@@ -405,15 +416,15 @@ final class MethodHandler implements WorkHandler {
   private WorkResult resultOf(@Nullable Object returned) {
     if (returned != null && isDeferred(returned.getClass())) {
       throw WorkException.permanent(
-          "The handler has returned a future or a publisher. It must wait for its work, and return"
-              + " the result.");
+          "The handler returned a future or a publisher. It must wait for its work to finish and"
+              + " return the result.");
     }
     try {
       return returned instanceof WorkResult asItIs
           ? asItIs
           : new WorkResult(json.writeResult(returned));
     } catch (JacksonException unwritable) {
-      // The work is done, so it must not be repeated.
+      // Fail permanently: the work is already done and must not be repeated.
       throw WorkException.permanent(
               "The handler's result cannot be written as JSON: " + unwritable.getOriginalMessage())
           .causedBy(unwritable);
@@ -423,7 +434,7 @@ final class MethodHandler implements WorkHandler {
   }
 
   private RuntimeException failure(Throwable thrown, WorkContext job) {
-    // A future wraps what its task has thrown, and so do many libraries.
+    // Search the cause chain, because futures and many libraries wrap exceptions.
     Throwable verdict =
         Stream.iterate(thrown, Objects::nonNull, Throwable::getCause)
             .limit(MAX_CAUSES)
@@ -446,11 +457,14 @@ final class MethodHandler implements WorkHandler {
     if (failure.code().isLimit() || job.isCancelled()) {
       return new WorkFailedException(failure);
     }
-    LOG.warn("Attempt {} of type {} has failed", job.attempt(), type, thrown);
+    LOG.warn("Attempt {} of type {} failed", job.attempt(), type, thrown);
     return new WorkFailedException(failure.with(stackTrace(thrown)));
   }
 
-  /** Keeps the first frames of each cause, and all those in the package of the handler. */
+  /**
+   * Formats a stack trace, keeping the first frames of each cause and all frames in the handler's
+   * package.
+   */
   private String stackTrace(Throwable thrown) {
     StringWriter text = new StringWriter();
     thrown.printStackTrace(new PrintWriter(text));

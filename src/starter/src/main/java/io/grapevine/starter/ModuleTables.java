@@ -3,7 +3,7 @@ package io.grapevine.starter;
 import io.grapevine.storage.sql.Database;
 
 /**
- * A bean of this type says that a module has tables of its own. They are {@linkplain
- * Database#migrate migrated} when the store opens, before the peer begins to write.
+ * A bean that declares that a module has its own tables. They are {@linkplain Database#migrate
+ * migrated} when the store opens, before the peer starts writing.
  */
 public record ModuleTables(String module) {}

@@ -9,12 +9,13 @@ import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 
 /**
- * Part of readiness. A peer without neighbours accepts and keeps jobs, so it is up, and the details
- * say that it is alone. Only at the start does it wait for them for a moment: until then it cannot
- * answer for their jobs.
+ * The network's contribution to readiness. A peer without neighbours can still accept and store
+ * jobs, so it is reported as up, with a health detail that marks it as isolated. The exception is a
+ * short period after startup, because the peer cannot answer queries about other peers' jobs until
+ * it has joined them.
  */
 public final class NetworkHealthIndicator implements HealthIndicator {
-  /** Longest wait for the first neighbour. */
+  /** Maximum time to wait for the first neighbour before reporting the peer as up. */
   static final Duration JOIN_LIMIT = Duration.ofSeconds(15);
 
   private final Supplier<NetworkSnapshot> network;
@@ -23,7 +24,7 @@ public final class NetworkHealthIndicator implements HealthIndicator {
   private volatile boolean isJoining;
 
   /**
-   * @param hasBootstrap whether the peer was given addresses of others
+   * @param hasBootstrap whether the peer has bootstrap addresses
    */
   public NetworkHealthIndicator(
       Supplier<NetworkSnapshot> network, boolean hasBootstrap, InstantSource clock) {
@@ -48,8 +49,8 @@ public final class NetworkHealthIndicator implements HealthIndicator {
       health.withDetail(
           "advice",
           view.connections().isEmpty()
-              ? "no peer is connected; if another one is on, run grapevine doctor"
-              : "peers are connected and none of them gossips with this one yet");
+              ? "no peer is connected; if another peer is running, run grapevine doctor"
+              : "peers are connected, but none has joined a gossip mesh with this peer yet");
     }
     return health.build();
   }

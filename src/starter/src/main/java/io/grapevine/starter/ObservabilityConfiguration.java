@@ -47,7 +47,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
 
-/** Meters, traces and log lines of the peer of this process. */
+/** Configures meters, traces and log messages for this process's peer. */
 @Configuration(proxyBeanMethods = false)
 class ObservabilityConfiguration {
 

@@ -15,7 +15,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Says at the start which of the options that a handler declares will have no effect here. */
+/** Warns at startup about declared handler options that have no effect on this peer. */
 final class OptionWarnings {
   private static final Logger LOG = LoggerFactory.getLogger(OptionWarnings.class);
 
@@ -33,8 +33,8 @@ final class OptionWarnings {
     }
     if (!handler.options().others().isEmpty()) {
       LOG.warn(
-          "{} declares {}, which a job that is submitted by name does not get. Pass that with each"
-              + " job from curl, Swagger UI or the command line.",
+          "{} declares {}, which does not apply to jobs submitted by type name. Pass it explicitly"
+              + " with each job from curl, Swagger UI or the command line.",
           handler.type(),
           String.join(", ", handler.options().others()));
     }
@@ -47,7 +47,7 @@ final class OptionWarnings {
                 .compareTo(limits.maxTimeout())
             > 0) {
       LOG.warn(
-          "{} declares more than the {} attempts of {} that a job gets here at most. Raise"
+          "{} declares options above this peer's limits of {} attempts and a timeout of {}. Raise"
               + " grapevine.jobs.max-attempts or max-timeout.",
           handler.type(),
           limits.maxAttempts(),
@@ -64,8 +64,8 @@ final class OptionWarnings {
                     declared.attemptTimeout(), declared.maxAttempts(), declared.backoff()));
     if (!defaults.removeNulls().isEmpty()) {
       LOG.warn(
-          "{} declares {}, which a job that is submitted by name gets only if its requester has"
-              + " this handler too. Otherwise, set the defaults of the queue: {}",
+          "{} declares {}, which applies to jobs submitted by type name only if their requester"
+              + " also has this handler. Otherwise, set the queue's defaults: {}",
           handler.type(),
           String.join(", ", defaults.propertyNames()),
           put("queues/" + handler.type(), defaults.objectNode().set("defaults", defaults)));
@@ -80,8 +80,9 @@ final class OptionWarnings {
             .put("zone", cron.zone().getId());
     schedule.putObject("job").put("type", type.name()).putNull("payload");
     LOG.warn(
-        "{} declares cron, which fires only at a requester. This worker runs its jobs, but submits"
-            + " none. Unless a requester has this handler too, create the schedule: {}",
+        "{} declares cron, which fires only at a requester. This worker will run the scheduled"
+            + " jobs, but will not submit them. Unless a requester has this handler too, create the"
+            + " schedule: {}",
         type,
         put("schedules/" + type, schedule));
   }

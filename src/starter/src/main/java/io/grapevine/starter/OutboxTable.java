@@ -33,13 +33,13 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The table of the {@link TransactionalOutbox} in the application's database. Every statement joins
- * the transaction of its caller, and uses only SQL that all usual databases understand.
+ * The {@link TransactionalOutbox}'s table in the application's database. Every statement joins the
+ * caller's transaction, and uses only SQL that all common databases support.
  */
 final class OutboxTable {
   private static final Logger LOG = LoggerFactory.getLogger(OutboxTable.class);
 
-  /** Most rows in one answer, and most ids in one statement. */
+  /** Maximum number of rows per query, and of ids per statement. */
   static final int PAGE = 200;
 
   private static final String NAME = "grapevine_outbox";
@@ -62,12 +62,12 @@ final class OutboxTable {
   /** A job in the outbox, with its idempotency key. */
   record Row(JobSpec job, JobRequest.@Nullable Key key) {}
 
-  /** The column {@code job}, as JSON. */
+  /** The JSON content of the {@code job} column. */
   private record Stored(
       int version, String submission, JobRequest.@Nullable Key key, @Nullable Boolean packed) {}
 
   /**
-   * @param storeId the id of the store; only rows that name it are seen
+   * @param storeId the store's id; rows for other stores are ignored
    */
   OutboxTable(DataSource dataSource, String storeId) {
     JdbcTemplate template = new JdbcTemplate(dataSource);
@@ -81,10 +81,11 @@ final class OutboxTable {
   /**
    * Creates the table if it is missing and the setting allows that.
    *
-   * @return what to tell the user if there is no table; empty if there is one
+   * @return an error message for the user if the table is missing; empty if it exists
    */
   Optional<String> prepare(OutboxProperties.Initialization mode) throws SQLException {
-    // Not the connection of the caller's transaction, which DDL or a failed statement would end.
+    // Use a separate connection, since DDL or a failed statement would end the caller's
+    // transaction.
     try (Connection connection = dataSource.getConnection()) {
       connection.setAutoCommit(true);
       String product = connection.getMetaData().getDatabaseProductName();
@@ -99,7 +100,7 @@ final class OutboxTable {
             case EMBEDDED -> EMBEDDED.contains(product);
             case NEVER -> false;
           };
-      // If the creation fails, another instance may have been faster.
+      // If the creation fails, probe again: another instance may have just created the table.
       return succeeds(connection, probe)
               || (mayCreate && (succeeds(connection, create) || succeeds(connection, probe)))
           ? Optional.empty()
@@ -120,7 +121,7 @@ final class OutboxTable {
       statement.execute(command);
       return true;
     } catch (SQLException failed) {
-      LOG.debug("The database has refused {}", command, failed);
+      LOG.debug("The database rejected {}", command, failed);
       return false;
     }
   }
@@ -156,12 +157,15 @@ final class OutboxTable {
     return rows("job_key = :value", digest(key.value())).stream().findFirst();
   }
 
-  /** The rows of at most {@link #PAGE} jobs, oldest first. */
+  /** Returns the rows for the given jobs (at most {@link #PAGE}), oldest first. */
   List<Row> find(List<JobId> jobs) {
     return rows("id IN (:value)", texts(jobs));
   }
 
-  /** The ids of the next {@link #PAGE} jobs, oldest first; from the beginning for null. */
+  /**
+   * Returns up to {@link #PAGE} job ids after {@code last}, oldest first. Null returns the first
+   * page.
+   */
   List<JobId> idsAfter(@Nullable JobId last) {
     return sql.sql(
             "SELECT id FROM " + NAME + " WHERE store_id = :store AND id > :after ORDER BY id")
@@ -189,7 +193,7 @@ final class OutboxTable {
     try {
       Stored stored = JsonMapper.shared().readValue(row.getBytes("job"), Stored.class);
       if (stored.version() > EventCodec.VERSION) {
-        return Optional.empty(); // An instance of that version relays it.
+        return Optional.empty(); // Leave the row to a newer instance that can read it.
       }
       JobSpec job = ((JobEvent.Submitted) EventCodec.decode(stored.submission())).spec();
       String mediaType = job.payload().mediaType();
@@ -208,7 +212,7 @@ final class OutboxTable {
     }
   }
 
-  /** Deletes the rows of at most {@link #PAGE} jobs. */
+  /** Deletes the rows for the given jobs (at most {@link #PAGE}). */
   void delete(List<JobId> jobs) {
     sql.sql("DELETE FROM " + NAME + " WHERE id IN (:ids)").param("ids", texts(jobs)).update();
   }

@@ -49,13 +49,14 @@ import tools.jackson.databind.module.SimpleModule;
 import tools.jackson.databind.ser.std.StdScalarSerializer;
 
 /**
- * Lets Jackson treat each {@link Path} and {@link File} as a file that travels with its value. Each
- * call brings its {@link Written} or {@link Arrived} as an attribute.
+ * A Jackson module that treats each {@link Path} and {@link File} as a file whose content is
+ * transferred with the value. Every write must pass a {@link Written} as a context attribute, and
+ * every read an {@link Arrived}.
  */
 final class PathModule extends SimpleModule {
   /**
-   * Jackson would send only the name of these or nothing, and would open any file that a client
-   * names.
+   * Stream types, which are rejected. Jackson would serialize only their name or nothing at all,
+   * and on deserialization would open any file that a client specifies.
    */
   private static final List<Class<?>> STREAMS =
       List.of(
@@ -71,15 +72,15 @@ final class PathModule extends SimpleModule {
       "A file cannot be the key of a map. Use its name as a String";
 
   /**
-   * The paths that a value has. Each is written as a marker, because a generator that buffers does
-   * not know its place.
+   * Collects the paths in a value during serialization. Each is written as a unique marker, because
+   * a buffering generator does not know its position in the document.
    */
   static final class Written {
     private final Map<String, Path> byMarker = new HashMap<>();
 
     /**
-     * Refuses a result or a child with a relative path. All jobs share the working directory, so
-     * another one may have overwritten that file.
+     * Rejects a result or child that contains a relative path. All jobs share the working
+     * directory, so another job may have overwritten that file.
      */
     void requireAbsolute() {
       for (Path path : byMarker.values()) {
@@ -91,7 +92,10 @@ final class PathModule extends SimpleModule {
       }
     }
 
-    /** The content for the JSON that was written. */
+    /**
+     * Builds the content from the serialized JSON, replacing each marker with null and attaching
+     * its file.
+     */
     Content content(byte[] json) throws IOException {
       if (byMarker.isEmpty()) {
         return Content.of(Content.JSON, json);
@@ -125,7 +129,10 @@ final class PathModule extends SimpleModule {
     }
   }
 
-  /** The copies of the files that have come with a value. No other text becomes a path. */
+  /**
+   * Identifies the local copies of the files received with a value. No other string is deserialized
+   * as a path.
+   */
   record Arrived(Predicate<String> isCopy) {}
 
   PathModule() {
@@ -155,7 +162,7 @@ final class PathModule extends SimpleModule {
   }
 
   private static String adviceFor(Class<?> type) {
-    return "A stream or resource (%s) cannot travel with a job. Save it as a file, and use its Path"
+    return "A stream or resource (%s) cannot be sent with a job. Save it as a file, and use its Path"
         .formatted(type.getName());
   }
 
@@ -201,14 +208,12 @@ final class PathModule extends SimpleModule {
                     && isCopy.test(text)
                 ? fromPath.apply(Path.of(text))
                 : context.reportInputMismatch(
-                    this,
-                    "A %s takes an uploaded file, and never the name of one",
-                    type.getSimpleName());
+                    this, "A %s requires an uploaded file, not a file name", type.getSimpleName());
           }
         });
   }
 
-  /** Whether values of this class travel as files. */
+  /** Whether values of this class are transferred as files. */
   static boolean isFile(Class<?> type) {
     return Path.class.isAssignableFrom(type) || type == File.class;
   }

@@ -24,9 +24,8 @@ import org.springframework.validation.annotation.Validated;
 import tools.jackson.databind.JavaType;
 
 /**
- * Applies the application's Bean Validation to the payload of a handler, as Spring MVC does for the
- * body of a request. This class can be loaded only if the application has the Jakarta Validation
- * API.
+ * Applies the application's Bean Validation to a handler's payload, as Spring MVC does for a
+ * request body. This class can be loaded only if the application has the Jakarta Validation API.
  */
 final class PayloadValidator {
   private static final Logger LOG = LoggerFactory.getLogger(PayloadValidator.class);
@@ -39,7 +38,8 @@ final class PayloadValidator {
   private final Class<?> @Nullable [] groups;
 
   /**
-   * Method validation refuses some beans that implement interfaces, so it is used only if needed.
+   * Whether to use method validation. It fails for some beans that implement interfaces, so it is
+   * used only if needed.
    */
   private final boolean validatesMethod;
 
@@ -54,7 +54,7 @@ final class PayloadValidator {
   /**
    * Returns null if nothing marks the payload for validation, or the application has no validator.
    *
-   * @param annotations those of the payload's parameter
+   * @param annotations the annotations on the payload parameter
    * @throws IllegalArgumentException if validation would fail for every job
    */
   static @Nullable PayloadValidator of(
@@ -97,7 +97,8 @@ final class PayloadValidator {
       throw new IllegalArgumentException(
           "the application has several validators. Mark one as @Primary", unclear);
     } catch (ValidationException wrong) {
-      throw new IllegalArgumentException("its constraints are wrong: " + wrong.getMessage(), wrong);
+      throw new IllegalArgumentException(
+          "its constraints are invalid: " + wrong.getMessage(), wrong);
     }
   }
 
@@ -109,9 +110,9 @@ final class PayloadValidator {
   }
 
   /**
-   * Checks a payload, which is one of these arguments.
+   * Validates a payload, which is one of the given arguments.
    *
-   * @throws IllegalArgumentException if a constraint is violated, with the names of the fields
+   * @throws IllegalArgumentException if a constraint is violated; the message names the fields
    */
   void check(@Nullable Object payload, Object bean, @Nullable Object[] arguments) {
     List<String> errors = new ArrayList<>();
@@ -125,7 +126,7 @@ final class PayloadValidator {
       validator
           .forExecutables()
           .validateParameters(target == null ? bean : target, method, arguments)
-          // This path begins with the names of the method and its parameter, which no client knows.
+          // Strip the method and parameter names from the path, since they mean nothing to clients.
           .forEach(it -> errors.add(describe(it, "^[^.]+\\.[^.\\[]+\\.?")));
     }
     if (!errors.isEmpty()) {

@@ -48,9 +48,9 @@ import tools.jackson.databind.node.ObjectNode;
 import tools.jackson.databind.util.RawValue;
 
 /**
- * Writes and reads the JSON of payloads and results, with a copy of the application's mapper. That
- * has its modules and its naming. A job may wait through a deployment, so the copy differs wherever
- * a setting would lose data, or refuse what an earlier version has written.
+ * Serializes and deserializes payloads and results with a copy of the application's mapper,
+ * including its modules and naming strategy. A job may stay queued across a deployment, so the copy
+ * overrides any setting that would lose data or reject JSON written by an earlier version.
  */
 final class Payloads {
   private static final Set<String> BLANK = Set.of("", "0", "0.0", "false");
@@ -75,7 +75,7 @@ final class Payloads {
             .enable(MapperFeature.ALLOW_FINAL_FIELDS_AS_MUTATORS)
             .disable(EnumFeature.READ_UNKNOWN_ENUM_VALUES_AS_NULL)
             .changeDefaultPropertyInclusion(_ -> JsonInclude.Value.empty())
-            // The items of a batch have one line each.
+            // Batches are encoded with one item per line.
             .disable(SerializationFeature.INDENT_OUTPUT)
             .build();
     schemas = new TypeSchemas(json, true);
@@ -90,8 +90,8 @@ final class Payloads {
   }
 
   /**
-   * @throws IllegalArgumentException if Jackson cannot write the value or finds nothing in it, or
-   *     if one of its files cannot be read
+   * @throws IllegalArgumentException if Jackson cannot serialize the value or finds no properties
+   *     in it, or if one of its files cannot be read
    */
   Content write(@Nullable Object value, PathModule.Written paths) {
     try {
@@ -126,21 +126,21 @@ final class Payloads {
       return paths.content(text);
     } catch (IOException unreadable) {
       throw new IllegalArgumentException(
-          "A file of the value cannot be read: " + unreadable.getMessage(), unreadable);
+          "A file in the value cannot be read: " + unreadable.getMessage(), unreadable);
     }
   }
 
   /**
-   * Writes each element as a value of its own. Jackson leaves out type ids in a collection whose
-   * element type is erased.
+   * Serializes the elements of JDK collections and maps individually, because Jackson omits type
+   * ids in a collection whose element type is erased.
    */
   private static void write(@Nullable Object value, JsonGenerator out) {
-    if (value instanceof Collection<?> elements && isOfJdk(value.getClass())) {
+    if (value instanceof Collection<?> elements && isJdkClass(value.getClass())) {
       out.writeStartArray();
       elements.forEach(it -> write(it, out));
       out.writeEndArray();
     } else if (value instanceof Map<?, ?> entries
-        && isOfJdk(value.getClass())
+        && isJdkClass(value.getClass())
         && entries.keySet().stream().allMatch(String.class::isInstance)) {
       out.writeStartObject();
       entries.forEach((name, it) -> write(it, out.writeName((String) name)));
@@ -150,12 +150,13 @@ final class Payloads {
     }
   }
 
-  private static boolean isOfJdk(Class<?> type) {
+  private static boolean isJdkClass(Class<?> type) {
     return type.getPackageName().startsWith("java.");
   }
 
   /**
-   * @throws IllegalArgumentException if an object of a subclass would be read as its base class
+   * @throws IllegalArgumentException if an instance of a subclass would be deserialized as its base
+   *     class
    */
   void requireWhole(@Nullable Object value, JavaType declared) {
     requireWhole(value, declared, Collections.newSetFromMap(new IdentityHashMap<>()));
@@ -168,14 +169,14 @@ final class Payloads {
     JavaType element = declared.getContentType();
     if (element != null) {
       elementsOf(value).forEach(it -> requireWhole(it, element, seen));
-    } else if (!isOfJdk(declared.getRawClass())
+    } else if (!isJdkClass(declared.getRawClass())
         && declared.getRawClass().isInstance(value)
         && !(value instanceof JsonNode)
         && seen.add(value)) {
       Assert.isTrue(
-          declared.hasRawClass(value.getClass()) || arrivesAsItself(value, declared),
+          declared.hasRawClass(value.getClass()) || keepsItsClass(value, declared),
           () ->
-              "A %s would arrive as a mere %s. Put @JsonTypeInfo on that type, or give the handler the subclass."
+              "A %s would be deserialized as its supertype %s. Put @JsonTypeInfo on that type, or declare the subclass in the handler."
                   .formatted(value.getClass().getName(), declared.toCanonical()));
       for (BeanProperty member :
           checkedMembers.computeIfAbsent(value.getClass(), this::plainMembers)) {
@@ -194,7 +195,7 @@ final class Payloads {
     };
   }
 
-  /** The members that do not say themselves how they are read. */
+  /** Returns the properties that have no custom deserialization annotations. */
   private List<BeanProperty> plainMembers(Class<?> type) {
     return schemas.members(json.constructType(type)).stream()
         .filter(
@@ -205,7 +206,7 @@ final class Payloads {
         .toList();
   }
 
-  private boolean arrivesAsItself(Object value, JavaType declared) {
+  private boolean keepsItsClass(Object value, JavaType declared) {
     try {
       return value
           .getClass()
@@ -216,7 +217,8 @@ final class Payloads {
   }
 
   /**
-   * @throws IllegalArgumentException if the payload does not fit, or nothing of it arrives
+   * @throws IllegalArgumentException if the payload does not match the type, or would be
+   *     deserialized as empty
    */
   @Nullable Object read(Content payload, JavaType type, FilePlaces.Destination files) {
     try {
@@ -224,23 +226,23 @@ final class Payloads {
       Assert.isTrue(
           !isEmptied(payload, value),
           () ->
-              "The payload would arrive empty, wholly or in part, as %s. Check its constructor, and that both sides use the same mapper."
+              "The payload would be partly or completely empty when deserialized as %s. Check its constructor, and that both sides use the same mapper."
                   .formatted(type.toCanonical()));
       return value;
-    } catch (JacksonException unfit) {
+    } catch (JacksonException mismatch) {
       throw new IllegalArgumentException(
           "This instance cannot read the payload%s: %s"
-              .formatted(fieldOf(unfit), unfit.getOriginalMessage()),
-          unfit);
+              .formatted(fieldOf(mismatch), mismatch.getOriginalMessage()),
+          mismatch);
     }
   }
 
   /**
    * Returns the path of the field, such as " at lines[2].quantity", or "" for the whole payload.
    */
-  private static String fieldOf(JacksonException unfit) {
+  private static String fieldOf(JacksonException mismatch) {
     String field =
-        unfit.getPath().stream()
+        mismatch.getPath().stream()
             .map(
                 it ->
                     it.getPropertyName() == null
@@ -250,7 +252,10 @@ final class Payloads {
     return field.isEmpty() ? "" : " at " + field.replaceFirst("^\\.", "");
   }
 
-  /** Reads a value, with a copy of each file. A raw body counts as a file if a path is wanted. */
+  /**
+   * Deserializes a value, saving a copy of each file. A raw body is treated as a file if the target
+   * type is a path.
+   */
   @SuppressWarnings("TypeParameterUnusedInFormals") // as in Jackson
   <T> T readValue(Content content, JavaType type, FilePlaces.Destination files) {
     boolean wantsFile = PathModule.isFile(type.getRawClass());
@@ -265,9 +270,9 @@ final class Payloads {
             ? in ->
                 reader
                     .with(DeserializationFeature.ACCEPT_SINGLE_VALUE_AS_ARRAY)
-                    // People type the names of fields, so an unknown one is a mistake.
+                    // Form field names are typed by hand, so an unknown one is probably a typo.
                     .with(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-                    .readValue(fitFields(json.readTree(in), type, paths).toString())
+                    .readValue(coerceFields(json.readTree(in), type, paths).toString())
             : reader::readValue;
     if (value.files().isEmpty() || (value.files().isLone() && !wantsFile)) {
       return read.apply(value.bytes().stream());
@@ -278,20 +283,21 @@ final class Payloads {
       return read.apply(new ByteArrayInputStream(withPaths.toByteArray()));
     } catch (IOException failed) {
       throw new UncheckedIOException(
-          "The files of a value cannot be saved: " + failed.getMessage(), failed);
+          "The files in the value cannot be saved: " + failed.getMessage(), failed);
     }
   }
 
   /**
-   * A form has only named texts and files. So a list is its only field, and an object within the
-   * payload is a text with JSON.
+   * Converts form fields to JSON for the target type. A form has only named strings and files, so a
+   * list payload is read from the form's only field, and a nested object from a string that
+   * contains JSON.
    */
-  private JsonNode fitFields(JsonNode fields, JavaType type, Set<String> paths) {
+  private JsonNode coerceFields(JsonNode fields, JavaType type, Set<String> paths) {
     JsonNode schema = new TypeSchemas(json, false).of(type);
     if (schema.has("items") && fields.size() == 1) {
-      return fitField(fields.iterator().next(), schema);
+      return coerceField(fields.iterator().next(), schema);
     }
-    ObjectNode fitted = json.createObjectNode();
+    ObjectNode coerced = json.createObjectNode();
     List<String> takingFiles =
         schema
             .path("properties")
@@ -303,17 +309,18 @@ final class Payloads {
         && paths.size() == 1
         && takingFiles.size() == 1
         && fields.propertyNames().stream().noneMatch(schema.path("properties")::has)) {
-      return fitted.set(takingFiles.getFirst(), fields.iterator().next());
+      return coerced.set(takingFiles.getFirst(), fields.iterator().next());
     }
     fields.forEachEntry(
-        (name, field) -> fitted.set(name, fitField(field, schema.path("properties").path(name))));
-    return fitted;
+        (name, field) ->
+            coerced.set(name, coerceField(field, schema.path("properties").path(name))));
+    return coerced;
   }
 
-  private JsonNode fitField(JsonNode field, JsonNode schema) {
+  private JsonNode coerceField(JsonNode field, JsonNode schema) {
     if (field.isArray()) {
       return json.createArrayNode()
-          .addAll(field.valueStream().map(it -> fitField(it, schema)).toList());
+          .addAll(field.valueStream().map(it -> coerceField(it, schema)).toList());
     }
     boolean wantsObjects =
         schema.optional("items").orElse(schema).path("type").asString("").equals("object");
@@ -335,13 +342,14 @@ final class Payloads {
       return !(value instanceof Path || value instanceof File)
           && isEmptied(json.readTree(payload.bytes().stream()), json.valueToTree(value));
     } catch (JacksonException _) {
-      return false; // A type that cannot be written cannot be compared.
+      return false; // A type that cannot be serialized cannot be compared.
     }
   }
 
   /**
-   * Whether a value has become null, or an object is blank because none of its members was known.
-   * Single unknown members are fine, since a release may have removed them.
+   * Whether deserialization turned a value into null, or left an object blank because none of its
+   * properties were recognized. Individual unknown properties are allowed, since a release may have
+   * removed them.
    */
   private static boolean isEmptied(JsonNode sent, JsonNode arrived) {
     if (isBlank(sent) || arrived.isNull()) {
@@ -353,7 +361,7 @@ final class Payloads {
         && sent.propertyNames().stream().noneMatch(arrived::has)) {
       return isBlank(arrived);
     }
-    // A set may change its order, so only lists that have become blank as a whole are compared.
+    // A set may reorder its elements, so arrays are compared only if the result is entirely blank.
     return sent.isArray()
         ? isBlank(arrived) && isEmptied(sent.path(0), arrived.path(0))
         : sent.propertyStream().anyMatch(it -> isEmptied(it.getValue(), arrived.path(it.getKey())));

@@ -21,15 +21,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * One running peer.
  *
- * @param network the libp2p stack; programs can register further protocols and topics
+ * @param network the libp2p stack, on which programs can register additional protocols and topics
  * @param workTypes the work types of this peer and of its workers
  * @param backend the storage of the peer's jobs, queues and schedules
- * @param callbacks the component that notifies clients that their jobs have ended, if this peer is
- *     the service
+ * @param callbacks the component that notifies clients when their jobs finish; used only by the
+ *     standalone service
  * @param ledger the outcomes of all peers
- * @param ledgerSync the component that reads missed outcomes from other peers; null if this one
+ * @param ledgerSync the component that reads missed outcomes from other peers; null if this peer
  *     keeps no ledger
- * @param limits the limits for the exchange with other peers
+ * @param limits the limits for communication with other peers
  */
 public record Peer(
     PeerNetwork network,
@@ -43,7 +43,7 @@ public record Peer(
     NetworkConfig limits)
     implements AutoCloseable {
 
-  /** Begins to make the children of parents. */
+  /** Starts the background task that creates the children of parent jobs. */
   void startParentWatch() {
     backend.startParentWatch(coordination.childPolicy());
   }
@@ -57,7 +57,7 @@ public record Peer(
     return network.host();
   }
 
-  /** The host with the features that only the own stack has; empty on jvm-libp2p. */
+  /** Returns the host if it is Grapevine's own libp2p implementation; empty on jvm-libp2p. */
   public Optional<Host> ownHost() {
     return host() instanceof Host own ? Optional.of(own) : Optional.empty();
   }
@@ -70,7 +70,7 @@ public record Peer(
     return host().addresses();
   }
 
-  /** Waits for running work, up to {@code grapevine.jobs.drain-limit}, and stops the peer. */
+  /** Waits for running jobs, up to {@code grapevine.jobs.drain-limit}, and stops the peer. */
   @Override
   public void close() {
     schedules.close();

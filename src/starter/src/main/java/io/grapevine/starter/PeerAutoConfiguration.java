@@ -100,7 +100,7 @@ public class PeerAutoConfiguration {
         .orElseGet(() -> MembershipLoader.of(network, identity, files.keyFile()));
   }
 
-  /** The identity comes first, because it creates the data directory. */
+  /** Depends on the identity bean, which creates the data directory. */
   @Bean
   @DependsOn("grapevineIdentity")
   Persistence grapevinePersistence(
@@ -109,7 +109,7 @@ public class PeerAutoConfiguration {
       List<ModuleTables> modules,
       IdentityProperties identity,
       @Nullable EmbeddedDefaults embedded) {
-    // Files go to the data directory if there is one, since /tmp is often a tmpfs in memory.
+    // Spool files in the data directory if there is one, since /tmp is often an in-memory tmpfs.
     Path folder =
         embedded != null && !embedded.hasFolder()
             ? null
@@ -119,7 +119,7 @@ public class PeerAutoConfiguration {
             properties, jobs, modules, folder, embedded == null ? null : embedded.storePool());
     try {
       if (embedded != null && properties.schema() == null) {
-        embedded.requireOwn(persistence.network());
+        embedded.requireOwnStore(persistence.network());
       }
       Path file =
           embedded == null ? Path.of(StorageProperties.DEFAULT_FILE) : embedded.sqliteFile();
@@ -185,7 +185,10 @@ public class PeerAutoConfiguration {
     return peer.schedules();
   }
 
-  /** The guard may depend on the peer, so the schedules start only when all beans are complete. */
+  /**
+   * Starts the schedules after all singletons are created, because the {@link ScheduleGuard} may
+   * depend on the peer.
+   */
   @Bean
   SmartInitializingSingleton grapevineScheduleStart(
       Peer peer, PeerProperties own, PeerFactory factory, ObjectProvider<ScheduleGuard> guard) {
@@ -235,7 +238,7 @@ public class PeerAutoConfiguration {
     List<Database> databases = new ArrayList<>();
     for (int number = 1; number <= properties.workers(); number++) {
       String name = "worker-" + number;
-      // The key stays, so that the worker remains the same machine to others after a restart.
+      // Persist the key, so that the worker keeps its identity across restarts.
       KeyPair key = KeyFile.loadOrCreate(identity.keyFile().resolveSibling(name + ".key"));
       Persistence own = persistence.temporary();
       databases.add(own.database());

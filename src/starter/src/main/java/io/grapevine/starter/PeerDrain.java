@@ -9,8 +9,8 @@ import org.slf4j.LoggerFactory;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Drains the peers of this process in parallel at shutdown. The default lifecycle phase stops
- * first, so the web server is still up, and clients can read and submit jobs.
+ * Drains this process's peers in parallel at shutdown. The default lifecycle phase is stopped
+ * first, so the web server is still up, and clients can read and submit jobs during the drain.
  */
 final class PeerDrain implements SmartLifecycle {
   private static final Logger LOG = LoggerFactory.getLogger(PeerDrain.class);
@@ -19,8 +19,7 @@ final class PeerDrain implements SmartLifecycle {
   private volatile boolean running;
 
   /**
-   * @param drains the action that drains each peer, which lasts no longer than that peer's drain
-   *     limit
+   * @param drains one drain action per peer, each bounded by that peer's drain limit
    */
   PeerDrain(List<Callable<Void>> drains) {
     this.drains = List.copyOf(drains);
@@ -33,10 +32,10 @@ final class PeerDrain implements SmartLifecycle {
 
   @Override
   public void stop() {
-    LOG.info("The peer is stopping, and waits for the running jobs to end");
+    LOG.info("The peer is stopping and is waiting for running jobs to finish");
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       threads.invokeAll(drains);
-    } catch (InterruptedException hurried) {
+    } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     } finally {
       running = false;
@@ -48,7 +47,7 @@ final class PeerDrain implements SmartLifecycle {
     return running;
   }
 
-  /** A drain is final, so it must not happen when Spring pauses a cached test context. */
+  /** A drain is irreversible, so it must not run when Spring pauses a cached test context. */
   @Override
   public boolean isPauseable() {
     return false;

@@ -93,10 +93,10 @@ final class PeerFactory {
   private final LoadProbe probe = new MachineLoad();
 
   /**
-   * Where a peer is, and how it finds others.
+   * A peer's addresses and discovery settings.
    *
-   * @param announce addresses that it announces instead of those at which it listens; may be empty
-   * @param isFirst false for a further worker in the same process
+   * @param announce addresses to announce instead of the listen addresses; may be empty
+   * @param isFirst true for the main peer, false for an additional worker in the same process
    */
   private record Location(
       List<Multiaddr> listen,
@@ -132,7 +132,7 @@ final class PeerFactory {
   /**
    * Starts the peer of this process.
    *
-   * @throws StartupException if a setting is wrong, or if the peer cannot listen
+   * @throws StartupException if a setting is invalid, or if the peer cannot listen
    */
   Peer start(KeyPair identity, Persistence persistence, PeerNames names, PeerObservers observers) {
     Set<Role> roles = EnumSet.copyOf(peer.roles());
@@ -157,7 +157,7 @@ final class PeerFactory {
     return start(identity, persistence, names, location, roles, observers);
   }
 
-  /** Starts a worker that listens on loopback and joins the first peer of this process. */
+  /** Starts a worker that listens on loopback and joins this process's main peer. */
   Peer startLocalWorker(Peer first, KeyPair identity, Persistence persistence, String name) {
     List<Multiaddr> bootstrap =
         first.addresses().stream()
@@ -176,7 +176,10 @@ final class PeerFactory {
         PeerObservers.NONE);
   }
 
-  /** Starts discovery last, so that the peer can answer all protocols when it dials others. */
+  /**
+   * Starts a peer. Discovery starts last, so that all protocols are registered before it dials
+   * others.
+   */
   private Peer start(
       KeyPair identity,
       Persistence persistence,
@@ -256,13 +259,16 @@ final class PeerFactory {
     peers.discovery().ifPresent(discovery -> discover(discovery, location, roles, observers));
     if (persistence.isShared()) {
       Map<PeerId, List<Multiaddr>> others =
-          persistence.network().meet(identity.peerId(), host.addresses());
+          persistence.network().exchangeAddresses(identity.peerId(), host.addresses());
       peers.discovery().ifPresent(discovery -> others.forEach(discovery::introduce));
     }
     return started;
   }
 
-  /** A peer needs a lease for full rights if the store is that of an application. */
+  /**
+   * Creates the peer's permissions. In an application's network, only peers that hold a lease in
+   * the store have full rights.
+   */
   private PeerPermissions permissions(Persistence persistence, PeerId self, Location location) {
     if (!location.isFirst() || !membership.isInstance()) {
       return new PeerPermissions(self, membership, null);
@@ -276,12 +282,15 @@ final class PeerFactory {
         });
   }
 
-  /** Whether this peer submits, schedules and claims jobs. Each instance of an application does. */
+  /**
+   * Whether this peer submits, schedules and claims jobs. True for every instance of an
+   * application.
+   */
   boolean isRequester() {
     return (isEmbedded && membership.isInstance()) || peer.roles().contains(Role.REQUESTER);
   }
 
-  /** The types from which the worker's settings choose, each with its concurrency. */
+  /** Returns the types that the worker's settings can select, each with its concurrency. */
   private SortedMap<WorkType, Integer> offerableTypes() {
     SortedMap<WorkType, Integer> types = new TreeMap<>(catalog.concurrency());
     if (worker.workTypes().isEmpty()) {
@@ -293,7 +302,8 @@ final class PeerFactory {
   }
 
   /**
-   * {@code grapevine work} chooses the types by itself, so their owner may not know of the list.
+   * Warns if a configured type is missing from {@code grapevine.worker.work-types}. The user may
+   * not know about that list, because {@code grapevine work} sets it automatically.
    */
   private void warnIfLeftOut(WorkType type) {
     WorkHandler handler = catalog.handler(type).orElseThrow();
@@ -324,7 +334,7 @@ final class PeerFactory {
     try {
       backend.requireOneNetwork(membership.keys().stream().map(PreSharedKey::fingerprint).toList());
     } catch (StoreException foreign) {
-      backend.close(); // Its lease would keep the right peers from starting.
+      backend.close(); // Release the lease, which would block the legitimate peers from starting.
       throw foreign;
     }
     return backend;
@@ -347,7 +357,10 @@ final class PeerFactory {
     discovery.start(observers.network()::peerDialled);
   }
 
-  /** Starts the libp2p stack. Further workers in the same process always use Grapevine's own. */
+  /**
+   * Starts the libp2p stack. Additional in-process workers always use Grapevine's own
+   * implementation.
+   */
   private PeerNetwork listen(KeyPair identity, Location location, PeerObservers observers) {
     try {
       if (location.isFirst() && network.stack() == NetworkProperties.Stack.JVM_LIBP2P) {
@@ -359,7 +372,7 @@ final class PeerFactory {
       return startOwnStack(identity, location, observers);
     } catch (MalformedException wrong) {
       throw new StartupException(
-          "grapevine.network.listen has an address at which a peer cannot listen: "
+          "grapevine.network.listen contains an address on which a peer cannot listen: "
               + wrong.getMessage(),
           wrong);
     } catch (IOException occupied) {
@@ -379,7 +392,7 @@ final class PeerFactory {
             .agentVersion(Version.AGENT)
             .access(access)
             .network(membership)
-            // Without a key any stranger could use the relay.
+            // Act as a relay only in a private network. In an open one, anyone could use the relay.
             .relaying(membership.isPrivate() ? Relaying.CLIENT_AND_RELAY : Relaying.CLIENT)
             .observer(observers.network())
             .build();
@@ -387,15 +400,15 @@ final class PeerFactory {
     if (!location.announce().isEmpty()) {
       host.announceAddresses(location.announce());
     }
-    LOG.debug("Peer {} listens at {}; {}", host.peerId(), host.addresses(), host.limits());
+    LOG.debug("Peer {} is listening on {}; {}", host.peerId(), host.addresses(), host.limits());
     PubSub pubSub = PubSub.start(host, gossip(), observers.network());
     Discovery discovery = new Discovery(host, pubSub::subscribers, location.discovery());
     return new PeerNetwork(host, pubSub, Optional.of(discovery));
   }
 
   /**
-   * Configures GossipSub. Topics of other applications are ignored, since strangers could fill the
-   * memory with them.
+   * Configures GossipSub. Unknown topics are ignored, since untrusted peers could use them to
+   * exhaust memory.
    *
    * <p>The mesh degree is 4 instead of the specification's 6, because every mesh member receives a
    * copy of every outcome. The specification assumes thousands of peers; among dozens, a publisher

@@ -20,7 +20,7 @@ public final class PeerHealth {
         peer.coordination()::network, !properties.bootstrap().isEmpty(), new MonotonicClock());
   }
 
-  /** Down if the event loop or a periodic task has failed in a way that only a restart can mend. */
+  /** Down if the event loop or a periodic task has failed in a way that only a restart can fix. */
   public static HealthIndicator loop(Peer peer) {
     return () -> {
       List<String> broken = new ArrayList<>(PeriodicTask.broken());
@@ -38,11 +38,11 @@ public final class PeerHealth {
       JobStore.Health store = peer.store().health();
       if (store.works()
           && peer.coordination().snapshot().maxActiveJobs() > 0
-          && peer.store().room().forNewJobs() <= 0) {
+          && peer.store().diskSpace().forNewJobs() <= 0) {
         return Health.outOfService()
             .withDetail(
                 "advice",
-                "The disk of the store is nearly full, so new jobs are refused. Free some space, or"
+                "The store's disk is nearly full, so new jobs are refused. Free some space, or"
                     + " delete finished jobs.")
             .build();
       }
@@ -57,7 +57,7 @@ public final class PeerHealth {
     };
   }
 
-  /** Out of service while the worker is unable to do one of its types, with the reason for each. */
+  /** Out of service while the worker cannot run one of its work types, with the reason for each. */
   public static HealthIndicator worker(Peer peer) {
     return () -> {
       Health.Builder health = Health.up();

@@ -54,21 +54,22 @@ final class PeerJobBuilder implements JobBuilder {
     return this;
   }
 
-  /** The request, once the application's interceptors have had their turn. */
+  /** Applies the application's interceptors and returns the request. */
   JobRequest intercepted() {
     client.interceptors().forEach(it -> it.beforeSubmit(defaults.type().name(), this));
     return request();
   }
 
-  /** Notes the paths from which the payload was read. */
+  /** Records the paths of the files in the payload. */
   PeerJobBuilder readFrom(PathModule.Written written) {
     paths = written;
     return this;
   }
 
   /**
-   * The request of a child, whose files follow the same rule as those of a result. It has none of
-   * the client's fallbacks, since the requester would prefer them to the defaults of the queue.
+   * Returns the request for a child job. As in a result, its file paths must be absolute. The
+   * client's fallback options are omitted, since they would override the queue's defaults on the
+   * requester.
    */
   JobRequest asChild() {
     if (paths != null) {
@@ -212,13 +213,14 @@ final class PeerJobBuilder implements JobBuilder {
     Assert.isTrue(Labels.isValid(name, value), "A label " + Labels.RULE + ".");
     labels.put(name, value);
     Assert.isTrue(
-        labels.size() <= Labels.MAX_COUNT, "A job has at most " + Labels.MAX_COUNT + " labels.");
+        labels.size() <= Labels.MAX_COUNT,
+        "A job can have at most " + Labels.MAX_COUNT + " labels.");
     return this;
   }
 
   @Override
   public JobBuilder idempotencyKey(String key) {
-    Assert.isTrue(Concurrency.isKey(key), "An idempotency key has 1 to 255 characters.");
+    Assert.isTrue(Concurrency.isKey(key), "An idempotency key must have 1 to 255 characters.");
     idempotencyKey = key;
     return this;
   }
@@ -231,7 +233,7 @@ final class PeerJobBuilder implements JobBuilder {
   @Override
   public void schedule(String name, String cron, ZoneId zone) {
     Assert.isTrue(
-        Schedule.isName(name), "The name of a schedule has 1 to 63 letters, digits and ._-");
+        Schedule.isName(name), "A schedule name must consist of 1 to 63 letters, digits and ._-");
     Assert.isTrue(
         !request().isBatch() && idempotencyKey == null,
         "A schedule cannot have a batch or an idempotency key.");

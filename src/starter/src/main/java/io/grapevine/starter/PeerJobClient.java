@@ -71,7 +71,9 @@ import org.springframework.util.Assert;
 /** The {@link JobClient} that calls the peer of this process directly. */
 final class PeerJobClient implements JobClient, SmartLifecycle {
 
-  /** Reads of the store and the application's callbacks must stay off the peer's event loop. */
+  /**
+   * Runs store reads and the application's callbacks, which must stay off the peer's event loop.
+   */
   private static final Executor VIRTUAL =
       task -> Thread.ofVirtual().name("grapevine-result").start(task);
 
@@ -82,7 +84,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   private final Runnable beforeWaiting;
   private final String name;
 
-  /** The checks of the jobs whose futures are not complete. */
+  /** The completion checks for the result futures that are still pending. */
   private final Set<Runnable> pending = ConcurrentHashMap.newKeySet();
 
   private volatile boolean stopped;
@@ -100,10 +102,11 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
       List<JobInterceptor> interceptors) {}
 
   /**
-   * @param parts a supplier of the parts, which are resolved at the first call. The peer depends on
-   *     its handlers, so a handler that submits jobs would otherwise be part of a dependency cycle
-   * @param beforeWaiting a callback that runs when the application asks for a result
-   * @param name the submitter of the jobs
+   * @param parts a supplier of the dependencies, which are resolved on first use. The peer depends
+   *     on its handlers, so a handler that submits jobs would otherwise be part of a dependency
+   *     cycle
+   * @param beforeWaiting a callback that runs before the application waits for a result
+   * @param name the client name under which jobs are submitted
    */
   PeerJobClient(Supplier<Parts> parts, Runnable beforeWaiting, String name) {
     this.parts = parts;
@@ -189,8 +192,8 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
     return parts.get().peer().coordination();
   }
 
-  /** Hides the store's own exception from the application. */
-  private static <T> T ask(Supplier<T> store) {
+  /** Calls the store, and translates its internal exception to {@link JobStoreException}. */
+  private static <T> T callStore(Supplier<T> store) {
     try {
       return store.get();
     } catch (StoreAccessException failed) {
@@ -198,7 +201,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
     }
   }
 
-  private static void change(Runnable store) {
+  private static void updateStore(Runnable store) {
     try {
       store.run();
     } catch (StoreAccessException failed) {
@@ -209,7 +212,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   JobId submit(JobRequest request) {
     Optional<JobTransactions> transactions = parts.get().transactions();
     return accepted(
-        ask(
+        callStore(
             () ->
                 transactions.isEmpty()
                     ? service().submit(request)
@@ -223,12 +226,13 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
     Assert.isTrue(
         requests.size() <= BulkSubmission.MAX_JOBS
             && requests.stream().allMatch(it -> it.idempotencyKey() == null && !it.isBatch()),
-        "One call takes up to 1000 jobs, without batches and idempotency keys.");
+        "submitAll accepts at most 1000 jobs, and none of them may be a batch or have an"
+            + " idempotency key.");
     if (requests.isEmpty()
         || parts.get().transactions().filter(JobTransactions::isInTransaction).isPresent()) {
       return requests.stream().map(this::submit).toList();
     }
-    return switch (ask(() -> service().submitAll(requests))) {
+    return switch (callStore(() -> service().submitAll(requests))) {
       case BulkSubmission.Accepted(List<Job> all, var _) ->
           all.stream().map(job -> ClientViews.id(job.id())).toList();
       case BulkSubmission.Refused refused -> List.of(accepted(refused.reason()));
@@ -236,9 +240,9 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   }
 
   /**
-   * The id of the job that answers a request.
+   * Returns the job id from a successful submission.
    *
-   * @throws JobRejectedException if there is none
+   * @throws JobRejectedException if the submission was rejected
    */
   static JobId accepted(Submission answer) {
     return switch (answer) {
@@ -247,7 +251,8 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
       case Submission.KeyConflict(var job) ->
           throw new JobRejectedException(
               Reason.KEY_CONFLICT,
-              "Job %s used this idempotency key for another request. Use a new key.".formatted(job),
+              "Job %s used this idempotency key for a different request. Use a new key."
+                  .formatted(job),
               null);
       case Submission.InvalidPayload(List<PayloadError> errors) ->
           throw new JobRejectedException(Reason.INVALID, describe(errors), null);
@@ -267,8 +272,8 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
           throw new JobRejectedException(
               Reason.UNAVAILABLE,
               fault.sentence()
-                  + " The job may not have been stored. Submit it again; with an idempotency key it"
-                  + " stays one job.",
+                  + " The job may not have been stored. Submit it again; an idempotency key"
+                  + " prevents a duplicate.",
               delay);
       case Submission.NotAccepting(String detail, Duration delay) ->
           throw new JobRejectedException(Reason.UNAVAILABLE, detail, delay);
@@ -278,7 +283,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   private static String describe(List<PayloadError> errors) {
     return errors.stream()
         .map(error -> "payload" + error.pointer() + ": " + error.detail())
-        .collect(Collectors.joining("; ", "The payload does not fit its schema. ", ""));
+        .collect(Collectors.joining("; ", "The payload does not match its schema. ", ""));
   }
 
   @Override
@@ -292,7 +297,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
 
   private Optional<Job> stored(JobId id) {
     awaitArrival(id);
-    return ask(() -> service().store().find(internal(id)));
+    return callStore(() -> service().store().find(internal(id)));
   }
 
   private void awaitArrival(JobId id) {
@@ -309,7 +314,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
     List<BatchItemResult> items = new ArrayList<>();
     List<JobTrees.Ended> page;
     do {
-      page = ask(() -> service().store().trees().endedAfter(internal(batch), items.size()));
+      page = callStore(() -> service().store().trees().endedAfter(internal(batch), items.size()));
       page.forEach(
           it -> items.add(new ClientViews.Item(it, () -> view(it.job(), it.result().get()))));
     } while (!page.isEmpty());
@@ -324,14 +329,13 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
             .isPresent()
         && service().store().find(internal(id)).filter(job -> job.status().isFinal()).isEmpty()) {
       throw new IllegalStateException(
-          "This handler shares its slots, so waiting for another job could deadlock. Give its"
-              + " @JobHandler a concurrency of its own, or submit the next step with after or"
-              + " pipe.");
+          "This handler shares its slots, so waiting for another job could deadlock. Set"
+              + " concurrency on its @JobHandler, or submit the next step with after or pipe.");
     }
     beforeWaiting.run();
     CompletableFuture<JobResult> future = new CompletableFuture<>();
-    Runnable check = () -> completeIfOver(id, future);
-    // The watch begins before the first check, so that no outcome falls between the two.
+    Runnable check = () -> completeIfFinished(id, future);
+    // Register the watch before the first check, so that no outcome is missed in between.
     var watch = service().watchEnd(internal(id), () -> VIRTUAL.execute(check));
     pending.add(check);
     var _ =
@@ -344,9 +348,9 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
     return future;
   }
 
-  private void completeIfOver(JobId id, CompletableFuture<JobResult> future) {
+  private void completeIfFinished(JobId id, CompletableFuture<JobResult> future) {
     try {
-      // A job enters the store before it leaves the outbox, so the second look cannot miss it.
+      // A job is stored before it is deleted from the outbox, so the second lookup cannot miss it.
       Optional<Job> job = stored(id);
       if (job.isEmpty() && !isPending(id)) {
         job = Optional.of(stored(id).orElseThrow(() -> unknown(id)));
@@ -356,10 +360,10 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
         future.complete(resultOf(job.orElseThrow(), outcome));
       } else if (stopped) {
         throw new IllegalStateException(
-            "The application stops before job %s has ended.".formatted(id));
+            "The application stopped before job %s finished.".formatted(id));
       }
     } catch (JobStoreException | DataAccessException outage) {
-      // The next poll tries again.
+      // The next poll tries again, unless the client has stopped.
       if (stopped) {
         future.completeExceptionally(outage);
       }
@@ -376,21 +380,22 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
     if (!outcome.hasResult()) {
       throw new JobFailedException(
           view(job),
-          ask(() -> FailedPart.of(job, service().store()))
+          callStore(() -> FailedPart.of(job, service().store()))
               .map(
                   part ->
                       "\n" + part.describe(service().names()) + "\n" + part.stackTrace().orElse(""))
               .orElse(""));
     }
     JobId id = ClientViews.id(job.id());
-    Content content = ask(() -> service().store().result(job.id())).orElseThrow(() -> unknown(id));
+    Content content =
+        callStore(() -> service().store().result(job.id())).orElseThrow(() -> unknown(id));
     return view(job.id(), content);
   }
 
   private JobResult view(io.grapevine.job.JobId job, Content result) {
-    if (ask(() -> service().store().files().isAnyGone(job, result))) {
+    if (callStore(() -> service().store().files().isAnyGone(job, result))) {
       throw new NoSuchElementException(
-          "Job %s has succeeded, but a file of its result has been deleted since.".formatted(job));
+          "Job %s succeeded, but one of its result files has since been deleted.".formatted(job));
     }
     return new ClientViews.Result(ClientViews.id(job), result, parts.get().payloads());
   }
@@ -409,18 +414,19 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
         .filter(it -> it.awaitsCommitOfCaller(internal(id)))
         .isPresent()) {
       throw new IllegalStateException(
-          "Job %s starts when this transaction has committed. Wait for it afterwards."
+          "Job %s cannot start until this transaction commits. Wait for it after the commit."
               .formatted(id));
     }
     CompletableFuture<JobResult> future = result(id);
     try {
       return future.get(TimeUnit.NANOSECONDS.convert(limit), TimeUnit.NANOSECONDS);
     } catch (TimeoutException late) {
-      // With a short limit, the first check of a finished job may not have run yet.
-      completeIfOver(id, future);
+      // Check once more: with a short limit, the wait can time out before the first check, even
+      // though the job has finished.
+      completeIfFinished(id, future);
       if (!future.isDone()) {
         throw new TimeoutException(
-            "Job %s has not ended within %s.%s".formatted(id, limit, hint(id)));
+            "Job %s did not finish within %s.%s".formatted(id, limit, hint(id)));
       }
       return completed(future);
     } catch (ExecutionException failed) {
@@ -430,7 +436,10 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
     }
   }
 
-  /** The usual cause of a long wait is a misspelt type. */
+  /**
+   * Returns a hint if no worker offers the job's type. A misspelt type is the usual cause of a
+   * timeout.
+   */
   private String hint(JobId id) {
     return stored(id)
         .map(job -> job.spec().type())
@@ -444,7 +453,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
 
   private static JobResult completed(CompletableFuture<JobResult> future) {
     if (future.isCompletedExceptionally()) {
-      // The failure was created on another thread, and the caller needs its own stack.
+      // The exception was created on another thread, so give it the caller's stack trace.
       throw (RuntimeException) future.exceptionNow().fillInStackTrace();
     }
     return future.resultNow();
@@ -453,13 +462,13 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   @Override
   public boolean cancel(JobId id) {
     awaitArrival(id);
-    return ask(() -> service().cancel(internal(id), "cancelled by the client"))
+    return callStore(() -> service().cancel(internal(id), "cancelled by the client"))
         .filter(answer -> !answer.tooLate())
         .isPresent();
   }
 
   int cancelAll(List<JobSpec> jobs) {
-    change(() -> service().cancelAll(jobs, "cancelled by the client"));
+    updateStore(() -> service().cancelAll(jobs, "cancelled by the client"));
     return jobs.size();
   }
 
@@ -470,7 +479,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
             .filter(job -> !job.status().isFinal() && job.openAttempt().isEmpty())
             .isPresent();
     if (isWaiting) {
-      change(() -> service().runNow(internal(id)));
+      updateStore(() -> service().runNow(internal(id)));
     }
     return isWaiting;
   }
@@ -485,7 +494,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   }
 
   int deleteAll(List<JobSpec> jobs) {
-    return ask(() -> service().delete(jobs.stream().map(JobSpec::id).toList())).size();
+    return callStore(() -> service().delete(jobs.stream().map(JobSpec::id).toList())).size();
   }
 
   @Override
@@ -494,7 +503,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   }
 
   JobPage list(JobQuery query) {
-    return ask(() -> service().store().list(query));
+    return callStore(() -> service().store().list(query));
   }
 
   @Override
@@ -518,22 +527,22 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
 
   @Override
   public void pause(String type) {
-    change(() -> queues().setPaused(new WorkType(type), true));
+    updateStore(() -> queues().setPaused(new WorkType(type), true));
   }
 
   @Override
   public void resume(String type) {
-    change(() -> queues().setPaused(new WorkType(type), false));
+    updateStore(() -> queues().setPaused(new WorkType(type), false));
   }
 
   @Override
   public void limitRate(String type, int attempts, Duration period) {
-    change(() -> queues().setRateLimit(new WorkType(type), new Queues.Rate(attempts, period)));
+    updateStore(() -> queues().setRateLimit(new WorkType(type), new Queues.Rate(attempts, period)));
   }
 
   @Override
   public void removeRateLimit(String type) {
-    change(() -> queues().setRateLimit(new WorkType(type), null));
+    updateStore(() -> queues().setRateLimit(new WorkType(type), null));
   }
 
   private ScheduleService scheduling() {
@@ -541,7 +550,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   }
 
   void schedule(String schedule, Cron cron, JobRequest job, Schedule.Origin origin) {
-    if (ask(() -> scheduling().put(schedule, cron, job, origin, null))
+    if (callStore(() -> scheduling().put(schedule, cron, job, origin, null))
         instanceof ScheduleService.Refused(Submission reason)) {
       accepted(reason);
     }
@@ -563,22 +572,22 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
 
   @Override
   public List<ScheduleInfo> schedules() {
-    return ask(this::ownSchedules).stream().map(ClientViews::schedule).toList();
+    return callStore(this::ownSchedules).stream().map(ClientViews::schedule).toList();
   }
 
   @Override
   public void setSchedulePaused(String schedule, boolean paused) {
-    change(() -> scheduling().setPaused(own(schedule), paused));
+    updateStore(() -> scheduling().setPaused(own(schedule), paused));
   }
 
   @Override
   public Optional<JobId> runSchedule(String schedule) {
-    return ask(() -> scheduling().run(own(schedule))).map(job -> ClientViews.id(job.id()));
+    return callStore(() -> scheduling().run(own(schedule))).map(job -> ClientViews.id(job.id()));
   }
 
   @Override
   public void deleteSchedule(String schedule) {
-    change(() -> scheduling().delete(new Schedule.Id(schedule, name)));
+    updateStore(() -> scheduling().delete(new Schedule.Id(schedule, name)));
   }
 
   // Lifecycle
@@ -586,7 +595,10 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   @Override
   public void start() {}
 
-  /** Ends the waits that the drain has left, so that they do not delay the web server's stop. */
+  /**
+   * Completes the futures still pending after the drain, so that they do not delay the web server's
+   * shutdown.
+   */
   @Override
   public void stop() {
     stopped = true;

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.Assert;
 
-/** Collects conditions on jobs for the {@link PeerJobClient}. */
+/** Collects job filters for the {@link PeerJobClient}. */
 final class PeerJobSelection implements JobSelection {
   private static final int PAGE = 200;
 
@@ -101,20 +101,20 @@ final class PeerJobSelection implements JobSelection {
     return changeAll(JobStatus::isFinal, client::deleteAll);
   }
 
-  private long changeAll(Predicate<JobStatus> fits, ToLongFunction<List<JobSpec>> change) {
+  private long changeAll(Predicate<JobStatus> filter, ToLongFunction<List<JobSpec>> change) {
     Assert.state(
         type != null || key != null || !labels.isEmpty() || !statuses.isEmpty(),
-        "This would change all jobs. Give the selection a condition.");
-    return jobs(fits, null)
+        "This would change all jobs. Add a condition to the selection.");
+    return jobs(filter, null)
         .map(Job::spec)
         .gather(Gatherers.windowFixed(PAGE))
         .mapToLong(change)
         .sum();
   }
 
-  private Stream<Job> jobs(Predicate<JobStatus> fits, @Nullable Boolean isRetried) {
+  private Stream<Job> jobs(Predicate<JobStatus> filter, @Nullable Boolean isRetried) {
     var wanted = EnumSet.allOf(io.grapevine.job.JobStatus.class);
-    Predicate<JobStatus> isWanted = fits.and(it -> statuses.isEmpty() || statuses.contains(it));
+    Predicate<JobStatus> isWanted = filter.and(it -> statuses.isEmpty() || statuses.contains(it));
     wanted.removeIf(it -> !isWanted.test(ClientViews.status(it)));
     UnaryOperator<JobPage> next =
         last ->

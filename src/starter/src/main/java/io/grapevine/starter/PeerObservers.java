@@ -5,7 +5,7 @@ import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.network.NetworkObserver;
 import java.util.List;
 
-/** Everything that observes a peer. */
+/** The metrics, logging and tracing listeners of a peer. */
 record PeerObservers(
     NetworkObserver network, List<CoordinationListener> coordination, JobTracing tracing)
     implements AutoCloseable {

@@ -33,7 +33,7 @@ record Persistence(Database database, JobStoreConfig jobsKept, int outcomesKept)
     implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Persistence.class);
 
-  /** How long a start waits for its database, which may be starting too. */
+  /** Maximum time to wait at startup for the database, which may still be starting. */
   private static final Duration MAX_WAIT = Duration.ofMinutes(10);
 
   private static final int MAX_BACKOFF_SECONDS = 10;
@@ -79,7 +79,7 @@ record Persistence(Database database, JobStoreConfig jobsKept, int outcomesKept)
 
   private static Database awaitDatabase(DatabaseConfig config) {
     long deadline = System.nanoTime() + MAX_WAIT.toNanos();
-    // Spring's own hook waits for the end of the start, so SIGTERM alone would not end this wait.
+    // Spring's shutdown hook waits for startup to finish, so SIGTERM alone would not end this wait.
     Thread hook = new Thread(Thread.currentThread()::interrupt);
     Runtime.getRuntime().addShutdownHook(hook);
     try {
@@ -90,13 +90,13 @@ record Persistence(Database database, JobStoreConfig jobsKept, int outcomesKept)
           if (!failed.isTransient() || System.nanoTime() - deadline > 0) {
             throw failed;
           }
-          LOG.warn("{} This peer waits for it.", failed.getMessage());
+          LOG.warn("{} Waiting for the database to become available.", failed.getMessage());
           Thread.sleep(Duration.ofSeconds(backoff));
         }
       }
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
-      throw new StoreException("This peer was stopped while it waited for its store.", stopped);
+      throw new StoreException("This peer was stopped while waiting for its store.", stopped);
     } finally {
       if (!Thread.currentThread().isInterrupted()) {
         Runtime.getRuntime().removeShutdownHook(hook);
@@ -104,7 +104,7 @@ record Persistence(Database database, JobStoreConfig jobsKept, int outcomesKept)
     }
   }
 
-  /** Opens another store, which is temporary. */
+  /** Opens a separate, temporary store. */
   Persistence temporary() {
     return new Persistence(
         Database.open(DatabaseConfig.of(Database.MEMORY)), jobsKept, outcomesKept);

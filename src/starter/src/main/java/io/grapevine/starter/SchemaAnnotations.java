@@ -9,8 +9,8 @@ import org.springframework.core.annotation.MergedAnnotations;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * What the annotations of Jakarta Validation and Swagger say about one value, as Springdoc reads
- * them. They are matched by name, because an application need not have either library.
+ * Translates the Jakarta Validation and Swagger annotations on a value into JSON Schema, as
+ * Springdoc does. Annotations are matched by name, because both libraries are optional.
  */
 final class SchemaAnnotations {
   private static final String CONSTRAINTS = "jakarta.validation.constraints.";
@@ -82,7 +82,7 @@ final class SchemaAnnotations {
     }
   }
 
-  /** Skips constraints that name a validation group, since they do not always apply. */
+  /** Skips constraints that specify a validation group, since they do not always apply. */
   private List<MergedAnnotation<Annotation>> constraints(String name) {
     return annotations.stream(CONSTRAINTS + name)
         .filter(it -> it.hasDefaultValue("groups"))

@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A network that its peers keep in their store. An application also keeps the founder's key there,
- * while a cluster derives it from its secret.
+ * Persists a network's membership state in the store that its peers share. An application also
+ * stores the founder's key there, whereas a cluster derives that key from its secret.
  */
 final class StoredMembership implements MembershipStore {
   private static final Logger LOG = LoggerFactory.getLogger(StoredMembership.class);
@@ -31,7 +31,10 @@ final class StoredMembership implements MembershipStore {
     this.facts = facts;
   }
 
-  /** Makes the store that of an application. Instances that start together agree on one network. */
+  /**
+   * Creates an application's network in the store, if absent. Instances that start concurrently get
+   * the same network.
+   */
   static void create(StoreNetwork facts) throws IOException {
     String founder =
         facts.putIfAbsent(
@@ -56,7 +59,10 @@ final class StoredMembership implements MembershipStore {
         persistence.database().clock());
   }
 
-  /** Each secret has a list of its own, so a start with a wrong one destroys nothing. */
+  /**
+   * Loads a cluster's membership. Each secret has its own member list, so starting with the wrong
+   * secret overwrites nothing.
+   */
   static Membership ofCluster(Persistence persistence, ClusterSecret secret) throws IOException {
     StoreNetwork facts = persistence.network();
     String fact = STATE + " " + secret.networkKey().fingerprint();
@@ -76,8 +82,8 @@ final class StoredMembership implements MembershipStore {
     if (invited > 0) {
       LOG.warn(
           "This store has machines or pools that were invited under another network secret ({} in"
-              + " all), and the new secret shuts them out. Invite them again, or put the earlier"
-              + " secret back unless it has leaked.",
+              + " all), and they cannot connect with the new secret. Invite them again, or restore"
+              + " the previous secret unless it has leaked.",
           invited);
     }
   }
@@ -96,7 +102,7 @@ final class StoredMembership implements MembershipStore {
   public void write(byte[] state) throws IOException {
     try {
       if (!facts.replace(fact, lastRead, HEX.formatHex(state))) {
-        throw new IOException("another instance has just changed them");
+        throw new IOException("another instance modified it concurrently");
       }
     } catch (StoreAccessException failed) {
       throw new IOException(failed.getMessage(), failed);

@@ -42,41 +42,47 @@ import org.springframework.util.function.SingletonSupplier;
  * The transactional outbox, for an application whose database is not the store.
  *
  * <ol>
- *   <li>A submission checks the request, gives the job its id, and inserts a row with the caller's
- *       connection. The commit of that row decides whether the job exists.
- *   <li>After the commit, the same thread reads its rows back and hands them to the store, without
- *       waiting for it. So a job starts at once, and a row that was rolled back to a savepoint is
- *       not relayed.
- *   <li>Once a second a sweep deletes the rows of stored jobs, and relays those that were left
- *       behind by a crash or an outage of the store.
+ *   <li>A submission validates the request, assigns the job id, and inserts a row on the caller's
+ *       connection. The job exists only if that row is committed.
+ *   <li>After the commit, the same thread reads its rows back and relays them to the store
+ *       asynchronously. A job therefore starts immediately, and a row that was rolled back to a
+ *       savepoint is not relayed.
+ *   <li>Once a second, a sweep deletes the rows of stored jobs, and relays any rows left behind by
+ *       a crash or a store outage.
  * </ol>
  *
- * <p>A row may be relayed twice, by two instances or after a crash. It still makes one job, because
- * the id is the primary key in the store, and nothing starts before the job is claimed from there.
- * Only if all instances stay down until the store has deleted the finished job, and that has no
- * idempotency key, does it run again.
+ * <p>A row may be relayed twice, by two instances or after a crash. This still creates only one
+ * job, because the id is the store's primary key, and a job starts only after it is claimed from
+ * the store. A job can run again only if it has no idempotency key and all instances stay down
+ * until the store has deleted the finished job.
  */
 final class TransactionalOutbox extends JobTransactions implements SmartLifecycle {
   private static final Logger LOG = LoggerFactory.getLogger(TransactionalOutbox.class);
   private static final Duration SWEEP_INTERVAL = Duration.ofSeconds(1);
 
-  /** A sweep leaves younger jobs to the instance that has submitted them. */
-  private static final Duration HEAD_START = Duration.ofSeconds(2);
+  /**
+   * Minimum age at which a sweep relays a job. Younger jobs are left to the instance that submitted
+   * them.
+   */
+  private static final Duration MIN_SWEEP_AGE = Duration.ofSeconds(2);
 
-  private static final Duration ARRIVAL_LIMIT = Duration.ofSeconds(5);
+  private static final Duration ARRIVAL_TIMEOUT = Duration.ofSeconds(5);
 
   private final OutboxTable table;
   private final SqlJobStore store;
 
   private final Supplier<Optional<String>> missingTable;
 
-  /** For the sweep, since the application's connections may have no auto-commit. */
+  /**
+   * Runs the sweep in explicit transactions, since the application's connections may have
+   * auto-commit disabled.
+   */
   private final TransactionTemplate transactions;
 
-  /** The jobs that the store is writing. */
+  /** The jobs that are currently being written to the store. */
   private final Map<JobId, CompletableFuture<Void>> relaying = new ConcurrentHashMap<>();
 
-  /** Jobs that are in the store, and whose rows are not deleted yet. */
+  /** The jobs that are in the store, but whose outbox rows have not been deleted yet. */
   private final Set<JobId> relayed = ConcurrentHashMap.newKeySet();
 
   private final PeriodicTask sweeper =
@@ -84,7 +90,7 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
 
   private volatile boolean isRunning;
 
-  /** For the sweeper's thread only. */
+  /** Accessed only by the sweeper's thread. */
   private boolean hasSweepFailed;
 
   TransactionalOutbox(
@@ -97,7 +103,7 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
     this.store = store;
     this.table = table;
     this.transactions = new TransactionTemplate(new DataSourceTransactionManager(dataSource));
-    // As late as possible, since the application's migrations may create the table.
+    // Prepare the table as late as possible, since the application's migrations may create it.
     this.missingTable =
         SingletonSupplier.of(
             () -> {
@@ -111,7 +117,7 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
   }
 
   @Override
-  Submission submitAtOnce(JobRequest request) {
+  Submission submitImmediately(JobRequest request) {
     request.options().predecessors().forEach(this::awaitArrival);
     return request.key().flatMap(this::recall).orElseGet(() -> peer.submit(request));
   }
@@ -127,7 +133,7 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
     if (request.payload().size() > Bytes.MAX_ARRAY) {
       return new Submission.OutOfRange(
           "payload",
-          "must have at most 32 MiB in the outbox. Submit the job after the commit, or keep the"
+          "must be at most 32 MiB in the outbox. Submit the job after the commit, or keep the"
               + " jobs in the application's PostgreSQL database");
     }
     Admission.Destination outbox = (entry, key) -> insert(request, entry, key);
@@ -141,7 +147,8 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
       JobRequest request, JobEvent.Submitted entry, JobRequest.@Nullable Key key) {
     add(new Added(entry, key, () -> {}));
     table.insert(entry, key);
-    // Another transaction with this key may have committed, and its row be gone, since the check.
+    // Check again: since the first check, another transaction with this key may have committed and
+    // had its row relayed and deleted.
     Optional<Submission> earlier =
         key == null ? Optional.empty() : peer.admission().recall(key, request);
     if (earlier.isPresent()) {
@@ -176,7 +183,7 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
   void awaitArrival(JobId job) {
     CompletableFuture<Void> arrival = relaying.get(job);
     if (arrival != null) {
-      arrival.copy().completeOnTimeout(null, ARRIVAL_LIMIT.toSeconds(), TimeUnit.SECONDS).join();
+      arrival.copy().completeOnTimeout(null, ARRIVAL_TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
     }
   }
 
@@ -186,7 +193,7 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
       pages(jobs.stream().map(job -> job.entry().job()).toList())
           .forEach(page -> table.find(page).forEach(this::relay));
     } catch (RuntimeException failed) {
-      LOG.debug("The jobs of a transaction are left to the next sweep", failed);
+      LOG.debug("Relaying a transaction's jobs failed; the next sweep will retry", failed);
     }
   }
 
@@ -194,11 +201,11 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
     return List.copyOf(jobs).stream().gather(Gatherers.windowFixed(OutboxTable.PAGE));
   }
 
-  /** Hands a job to the store without waiting. If the store refuses it, a sweep tries again. */
+  /** Relays a job to the store asynchronously. If the store rejects it, a later sweep retries. */
   private void relay(Row row) {
     JobId id = row.job().id();
     CompletableFuture<Void> done = new CompletableFuture<>();
-    if (!overtakes(row.job()) && relaying.putIfAbsent(id, done) == null) {
+    if (!hasPredecessorInOutbox(row.job()) && relaying.putIfAbsent(id, done) == null) {
       JobEvent.Submitted entry = peer.admission().entry(row.job());
       var _ =
           store
@@ -216,8 +223,11 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
     }
   }
 
-  /** Whether a predecessor was left behind in the outbox. The store would take it for deleted. */
-  private boolean overtakes(JobSpec job) {
+  /**
+   * Whether a predecessor of the job is still in the outbox. The job must wait, or the store would
+   * treat that predecessor as deleted.
+   */
+  private boolean hasPredecessorInOutbox(JobSpec job) {
     return job.options().predecessors().stream()
         .anyMatch(other -> !relaying.containsKey(other) && isPending(other) && !isStored(other));
   }
@@ -235,7 +245,7 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
       hasSweepFailed = false;
     } catch (RuntimeException failed) {
       LOG.atLevel(hasSweepFailed ? Level.DEBUG : Level.WARN)
-          .log("The outbox cannot be swept, and tries again each second: {}", failed.toString());
+          .log("The outbox sweep failed and will be retried every second: {}", failed.toString());
       hasSweepFailed = true;
     }
   }
@@ -248,7 +258,8 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
   }
 
   private void relayLeftBehind() {
-    // An id is ahead of a clock that was set back, and then tells no age.
+    // If the clock was set back, an id's timestamp can be in the future, hence the absolute
+    // difference below.
     long now = peer.now().toEpochMilli();
     List<JobId> page = table.idsAfter(null);
     while (isRunning && !page.isEmpty()) {
@@ -256,11 +267,11 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
           page.stream()
               .filter(
                   job ->
-                      Math.abs(now - job.epochMillis()) >= HEAD_START.toMillis()
+                      Math.abs(now - job.epochMillis()) >= MIN_SWEEP_AGE.toMillis()
                           && !super.isPending(job))
               .filter(job -> !relaying.containsKey(job) && !relayed.contains(job))
               .toList();
-      // A row that the store refuses stays, and does not hold up those behind it.
+      // A row that the store rejects stays in the table, but does not block later rows.
       for (Row row : left.isEmpty() ? List.<Row>of() : table.find(left)) {
         if (isStored(row.job().id())) {
           relayed.add(row.job().id());
@@ -282,7 +293,9 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
     sweeper.start();
   }
 
-  /** Rows that are left wait for another instance, or for the next start. */
+  /**
+   * Stops relaying. Any remaining rows are relayed by another instance, or after the next startup.
+   */
   @Override
   public void stop() {
     isRunning = false;

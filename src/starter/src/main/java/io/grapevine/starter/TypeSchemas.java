@@ -36,17 +36,20 @@ import tools.jackson.databind.node.ObjectNode;
 import tools.jackson.databind.ser.BeanPropertyWriter;
 
 /**
- * Makes JSON Schemas (draft 2020-12) of Java types, for people, forms and generators of clients.
- * Nothing is checked against them. The mapper's serializers say how each type is written, so a
- * schema follows the application's naming, modules and annotations.
+ * Generates JSON Schemas (draft 2020-12) from Java types, for documentation, forms and client
+ * generators. They are not used for validation. Schemas are derived from the mapper's serializers,
+ * so they follow the application's naming strategy, modules and annotations.
  */
 final class TypeSchemas {
   private static final Logger LOG = LoggerFactory.getLogger(TypeSchemas.class);
 
-  /** The number of levels that a schema describes. Anything is allowed below them. */
+  /** Maximum nesting depth that a schema describes. Deeper values are unconstrained. */
   private static final int MAX_DEPTH = 5;
 
-  /** Other times, such as a LocalDateTime, are not written as RFC 3339 demands. */
+  /**
+   * Schema formats for string types. Other temporal types, such as LocalDateTime, are omitted
+   * because they are not serialized as RFC 3339.
+   */
   private static final Map<Class<?>, String> STRING_FORMATS =
       Map.of(
           UUID.class, "uuid",
@@ -119,8 +122,9 @@ final class TypeSchemas {
   }
 
   /**
-   * @param isExact whether a value whose declared members are not all of its JSON is left open. A
-   *     generated client would drop the rest of it. A reader of forms only needs the members.
+   * @param isExact whether to leave a value unconstrained if its JSON may contain more than its
+   *     declared properties, which a generated client would drop. False for reading forms, which
+   *     needs only the declared properties
    */
   TypeSchemas(JsonMapper json, boolean isExact) {
     this.json = json;
@@ -128,8 +132,8 @@ final class TypeSchemas {
   }
 
   /**
-   * Returns the schema of a type, with the constraints that these annotations put on its value. It
-   * is empty if it cannot be made, since a handler also runs without one.
+   * Returns a type's schema, including the constraints from the given annotations. Returns an empty
+   * schema if generation fails, since a handler can run without one.
    */
   ObjectNode of(JavaType type, Annotation... annotations) {
     try {
@@ -142,7 +146,7 @@ final class TypeSchemas {
     }
   }
 
-  /** The members that are written for a type. */
+  /** Returns the properties that are serialized for a type. */
   List<BeanProperty> members(JavaType type) {
     return shapeOf(type).members;
   }
@@ -152,7 +156,7 @@ final class TypeSchemas {
     try {
       json.acceptJsonFormatVisitor(type, shape);
     } catch (JacksonException _) {
-      // A type that can only be read stays without a description.
+      // The type cannot be serialized, so it is left undescribed.
     }
     return shape;
   }
@@ -190,7 +194,7 @@ final class TypeSchemas {
   }
 
   private static void addScalar(ObjectNode schema, String kind, Class<?> type) {
-    // A generated client reads an integer into 64 bits at most.
+    // Generated clients read "integer" into at most 64 bits, so BigInteger is a "number".
     schema.put("type", type == BigInteger.class && kind.equals("integer") ? "number" : kind);
     String format = (kind.equals("string") ? STRING_FORMATS : NUMBER_FORMATS).get(type);
     if (format != null) {
@@ -227,7 +231,10 @@ final class TypeSchemas {
     new SchemaAnnotations(type.getRawClass().getAnnotations()).addTo(object);
   }
 
-  /** A member with a form of its own is described only if its serializer reports a scalar. */
+  /**
+   * Describes a property with custom serialization. The schema is empty unless its serializer
+   * reports a scalar.
+   */
   private ObjectNode describeCustom(BeanProperty member, SerializationContext context) {
     Shape shape = new Shape();
     shape.setContext(context);

@@ -6,9 +6,9 @@
  * of the code can trust them. {@link io.grapevine.starter.PeerAutoConfiguration} declares the beans
  * of a peer, and {@link io.grapevine.starter.PeerFactory} assembles and starts it.
  *
- * <p>These beans share their context with an application, so they must leave its behaviour alone.
- * {@link io.grapevine.starter.EmbeddedConfiguration} applies in every application but Grapevine's
- * own service.
+ * <p>These beans share their context with an application, so they must not change its behaviour.
+ * {@link io.grapevine.starter.EmbeddedConfiguration} applies in every application except
+ * Grapevine's standalone service.
  */
 @NullMarked
 package io.grapevine.starter;

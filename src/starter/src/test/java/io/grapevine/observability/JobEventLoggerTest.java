@@ -103,7 +103,7 @@ class JobEventLoggerTest {
             "1",
             Attributes.NONE));
 
-    assertThat(texts()).containsExactly("INFO gpu-box is in the network and does echo, http");
+    assertThat(texts()).containsExactly("INFO gpu-box is in the network and runs echo, http");
   }
 
   @Test

@@ -78,7 +78,7 @@ class ApplicationLogTest {
     assertThat(linesWith("has a handler"))
         .singleElement()
         .asString()
-        .startsWith("[WARN] 2 jobs of the type misspelt");
+        .startsWith("[WARN] 2 jobs of type misspelt");
   }
 
   @Test

@@ -67,7 +67,8 @@ class BucketStartTest {
     }
 
     assertRefused(store, null, "has files in a bucket. Set grapevine.storage.bucket.");
-    assertRefused(store, bucket.url() + "empty", "Copy all objects with that prefix here.");
+    assertRefused(
+        store, bucket.url() + "empty", "Copy all objects with that prefix into this bucket.");
     System.setProperty(TestBucket.SECRET_PROPERTY, "hidden");
     try {
       assertRefused(store, bucket.url(), "Status Code: 403");

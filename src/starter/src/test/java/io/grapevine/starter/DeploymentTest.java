@@ -186,7 +186,7 @@ class DeploymentTest {
     JobId refused = jobs.job("split", null).maxAttempts(1).submit();
     assertThat(attemptsOfDead(jobs, refused).getFirst().detail())
         .contains(
-            "not invited to return children",
+            "invitation does not allow it to return children",
             "grapevine allow %s --children private split"
                 .formatted(worker.getBean(Peer.class).peerId()));
     assertThat(application.getBean(OnlyHere.class).hasRun).isFalse();
@@ -201,7 +201,8 @@ class DeploymentTest {
     var application = start("a", OnlyHere.class);
     Membership members = application.getBean(Membership.class);
     JobClient jobs = jobs(application);
-    assertThatThrownBy(() -> members.invite(Rights.FULL)).hasMessageContaining("Name the types");
+    assertThatThrownBy(() -> members.invite(Rights.FULL))
+        .hasMessageContaining("Specify the worker's work types");
     String line = members.invite(Rights.parse("gpus,day")).toLine();
 
     for (String name : List.of("b", "c")) {
@@ -245,7 +246,7 @@ class DeploymentTest {
             "grapevine.network.bootstrap=" + other.addresses().getFirst())
         .close();
     assertThatThrownBy(() -> start("x", NewVersion.class, invitation))
-        .hasMessageContaining("used already");
+        .hasMessageContaining("already been used");
 
     var worker = start("w", NewVersion.class, invitation);
     for (JobClient jobs : List.of(jobs(first), jobs(second))) {
@@ -266,7 +267,7 @@ class DeploymentTest {
   @Test
   void openNetworkStopsTheStart() {
     assertThatThrownBy(() -> start("a", OnlyHere.class, "grapevine.network.open=true"))
-        .hasMessageContaining("cannot have grapevine.network.open");
+        .hasMessageContaining("cannot use grapevine.network.open");
   }
 
   @Test

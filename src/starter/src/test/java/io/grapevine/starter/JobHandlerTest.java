@@ -344,7 +344,7 @@ class JobHandlerTest {
   void failureOfANestedTreeNamesItsDeepestPart() {
     assertThatExceptionOfType(JobFailedException.class)
         .isThrownBy(() -> run("festival", List.of(new Pet("Leo", 3), new Pet("Max", -1))))
-        .withMessageContaining("child 2 of child 1, a job of the type payload on ");
+        .withMessageContaining("child 2 of child 1, a job of type payload on ");
   }
 
   @Test
@@ -381,7 +381,7 @@ class JobHandlerTest {
   void childWithAKeyFailsItsParent() {
     assertThatExceptionOfType(JobFailedException.class)
         .isThrownBy(() -> run("keyed-child", null))
-        .withMessageContaining("may have only requirements");
+        .withMessageContaining("may set only requirements");
   }
 
   @Test
@@ -542,12 +542,12 @@ class JobHandlerTest {
     return Stream.of(
         arguments(TwoPayloads.class, "one payload and a JobContext"),
         arguments(Static.class, "private, static or final"),
-        arguments(CronWithPayload.class, "it gets no payload"),
+        arguments(CronWithPayload.class, "it must not take a payload"),
         arguments(WrongCron.class, "cron expression 'nightly'"),
         arguments(Asynchronous.class, "not a future"),
         arguments(InBackground.class, "@Async"),
         arguments(Reactive.class, "a publisher"),
-        arguments(Twice.class, "two handlers do the work type a"));
+        arguments(Twice.class, "two handlers are registered for the work type a"));
   }
 
   @ParameterizedTest

@@ -45,12 +45,12 @@ class JvmLibp2pSupportTest {
 
   @ParameterizedTest
   @CsvSource({
-    "open=false, no pre-shared keys",
-    "listen=/ip4/127.0.0.1/tcp/0 key-file=swarm.key, no pre-shared keys",
+    "open=false, does not support pre-shared keys",
+    "listen=/ip4/127.0.0.1/tcp/0 key-file=swarm.key, does not support pre-shared keys",
     "open=true access.denied-peers=ID, does not filter connections",
     "open=true access.allowed-networks=10.0.0.0/8, does not filter connections",
     "open=true mdns=true, multicast DNS",
-    "open=true listen=/dns4/a.example/tcp/4001, listens only at",
+    "open=true listen=/dns4/a.example/tcp/4001, listens only on",
     "open=true bootstrap=/ip4/10.0.0.5/tcp/4001, Append /p2p/",
     "open=true bootstrap=/dnsaddr/a.example/p2p/ID, dials only /ip4",
     "open=true bootstrap=/ip4/10.0.0.5/tcp/4001/p2p/ID/p2p-circuit/p2p/ID, no relay"

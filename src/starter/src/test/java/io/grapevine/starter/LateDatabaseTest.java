@@ -33,7 +33,10 @@ class LateDatabaseTest {
               () -> applications.start(settings), Thread.ofPlatform()::start);
       await()
           .atMost(PATIENCE)
-          .until(() -> start.isDone() || log.getAll().contains("This peer waits for it."));
+          .until(
+              () ->
+                  start.isDone()
+                      || log.getAll().contains("Waiting for the database to become available."));
       assertThat(start).isNotDone();
       server.startAgain();
 

@@ -56,7 +56,9 @@ class OptionWarningsTest {
         handler(JobOptions.builder().maxAttempts(26), "priority"), true, false, LIMITS);
 
     assertThat(output)
-        .contains("stamp declares more than the 25 attempts", "stamp declares priority");
+        .contains(
+            "stamp declares options above this peer's limits of 25 attempts",
+            "stamp declares priority");
   }
 
   @Test

@@ -217,7 +217,7 @@ class PathPayloadTest {
   @Test
   void textNeverBecomesAPath() throws Exception {
     String secret = file("secret").toString();
-    String refusal = "never the name of one";
+    String refusal = "not a file name";
 
     assertThatThrownBy(() -> run("shout", secret)).hasMessageContaining(refusal);
     assertThatThrownBy(() -> run("bind", Map.of("cover", file("a"), "pages", List.of(secret))))
@@ -238,7 +238,7 @@ class PathPayloadTest {
 
     assertThat(run("shout-file", original).as(File.class)).hasName("a.txt").hasContent("A");
     assertThatThrownBy(() -> run("shout-file", original.toString()))
-        .hasMessageContaining("never the name of one");
+        .hasMessageContaining("not a file name");
     assertThat(original).hasContent("a");
   }
 
@@ -293,7 +293,7 @@ class PathPayloadTest {
     JobBuilder job = jobs.job("locate", file);
     Files.writeString(file, "g", StandardOpenOption.APPEND);
 
-    assertThatThrownBy(job::submit).hasMessageContaining(file + " has changed");
+    assertThatThrownBy(job::submit).hasMessageContaining(file + " changed while");
   }
 
   @Test

@@ -226,7 +226,7 @@ class PayloadsTest {
     assertThatIllegalArgumentException().isThrownBy(() -> write(new Hidden()));
     assertThatIllegalArgumentException()
         .isThrownBy(() -> read("{\"pet_name\":\"Leo\"}", Pet.class))
-        .withMessageContaining("The payload would arrive empty");
+        .withMessageContaining("The payload would be partly or completely empty");
   }
 
   @Test

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.grapevine.client.JobHandler;
 import io.grapevine.files.DiskGauge;
-import io.grapevine.files.DiskRoom;
+import io.grapevine.files.DiskSpace;
 import io.grapevine.files.FileFolder;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -20,7 +20,7 @@ class PeerHealthTest {
     /** The store makes the folder, so its gauge can only be replaced afterwards. */
     SmallDisk(FileFolder folder) {
       ReflectionTestUtils.setField(
-          folder.quota(), "gauge", new DiskGauge(() -> new DiskRoom(free, 1 << 30)));
+          folder.quota(), "gauge", new DiskGauge(() -> new DiskSpace(free, 1 << 30)));
     }
 
     @JobHandler("print")

@@ -113,7 +113,7 @@ abstract class TransactionsContract {
               assertThat(jobs.find(submitted)).isEmpty();
               assertThatIllegalStateException()
                   .isThrownBy(() -> jobs.await(submitted, PATIENCE))
-                  .withMessageContaining("when this transaction has committed");
+                  .withMessageContaining("until this transaction commits");
               return submitted;
             });
 

@@ -5,14 +5,14 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A call that the peer has refused, or has not answered. */
+/** Thrown when the peer rejects an API call or does not respond. */
 public final class CallException extends IOException {
   private static final Set<Integer> TEMPORARY = Set.of(0, 429, 502, 503, 504);
 
   private final int status;
   private final String problem;
 
-  /** Creates the exception for a call without an answer. */
+  /** Creates an exception for a call that received no response. */
   CallException(String message, @Nullable Throwable cause) {
     super(message, cause);
     this.status = 0;
@@ -25,7 +25,7 @@ public final class CallException extends IOException {
     this.problem = problem;
   }
 
-  /** The HTTP status, or 0 if there was no answer. */
+  /** The HTTP status, or 0 if there was no response. */
   public int status() {
     return status;
   }

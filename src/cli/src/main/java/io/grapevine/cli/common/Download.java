@@ -14,8 +14,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes of a result or a file. If the connection breaks or falls silent, the stream continues
- * with a range request (RFC 9110 section 14). That needs no validator, because they never change.
+ * An input stream that downloads a result or a file. If the connection breaks or stalls, the
+ * download resumes with a range request (RFC 9110 section 14). No {@code If-Range} validator is
+ * needed, because results and files are immutable.
  */
 public final class Download extends InputStream {
   private static final int MAX_SILENCE_SECONDS = 60;
@@ -23,23 +24,26 @@ public final class Download extends InputStream {
   private final PeerClient peer;
   private final String path;
   private final String accept;
-  private final Patience patience;
+  private final CallBackoff backoff;
   private @Nullable InputStream body;
   private long position;
 
-  /** The download fails with a {@link CallException} once it has made no progress for so long. */
-  public Download(PeerClient peer, String path, Duration patience) {
-    this(peer, path, PeerClient.ANY_RESULT, patience);
+  /**
+   * Creates a download that fails with a {@link CallException} once its retries have made no
+   * progress for {@code retryTimeout}.
+   */
+  public Download(PeerClient peer, String path, Duration retryTimeout) {
+    this(peer, path, PeerClient.ANY_RESULT, retryTimeout);
   }
 
-  public Download(PeerClient peer, String path, String accept, Duration patience) {
+  public Download(PeerClient peer, String path, String accept, Duration retryTimeout) {
     this.accept = accept;
     this.peer = peer;
     this.path = path;
-    this.patience = new Patience(patience);
+    this.backoff = new CallBackoff(retryTimeout);
   }
 
-  /** Writes a stream to a new file, checks its SHA-256 against a hexadecimal one, and syncs it. */
+  /** Writes a stream to a new file, verifies its SHA-256 against the hex digest, and fsyncs it. */
   public static void save(InputStream source, String digest, Path file) throws IOException {
     try (source;
         OutputStream target = Files.newOutputStream(file, StandardOpenOption.CREATE_NEW)) {
@@ -65,20 +69,23 @@ public final class Download extends InputStream {
         }
         int count = readInTime(body, buffer, offset, length);
         position += Math.max(0, count);
-        patience.reset();
+        backoff.reset();
         return count;
       } catch (IOException failed) {
         close();
-        patience.pauseAfter(
+        backoff.sleepOrRethrow(
             failed instanceof CallException refused
                 ? refused
                 : new CallException(
-                    "The download keeps breaking off. Check the connection.", failed));
+                    "The download was interrupted repeatedly. Check the connection.", failed));
       }
     }
   }
 
-  /** The JDK's client has no timeout for a read, but closing the stream makes it fail. */
+  /**
+   * Reads with a timeout. The JDK's HTTP client has no read timeout, so a timer closes the stream
+   * to abort the read.
+   */
   private static int readInTime(InputStream in, byte[] buffer, int offset, int length)
       throws IOException {
     var read =
@@ -104,7 +111,7 @@ public final class Download extends InputStream {
         in.close();
       }
     } catch (IOException _) {
-      // Nothing more is wanted of this connection.
+      // The connection is being discarded anyway.
     }
   }
 }

@@ -10,17 +10,17 @@ import tools.jackson.databind.JsonNode;
 
 /** Reads jobs and their results as the REST API returns them. */
 public final class JobJson {
-  /** The folder for a group of files of which a name is taken. */
+  /** The name of the subfolder for a group of files whose names conflict with existing files. */
   public static final String SUBFOLDER = "files";
 
   private JobJson() {}
 
-  /** A member as text; empty if it is null or missing. */
+  /** Returns a JSON field as a string, or an empty string if it is null or missing. */
   public static String text(JsonNode item, String name) {
     return item.path(name).asString("");
   }
 
-  /** A warning for each type of which a parent's children ran more than one version. */
+  /** Returns a warning for each work type whose child jobs ran with different code versions. */
   public static List<String> differingVersions(JsonNode job) {
     List<String> warnings = new ArrayList<>();
     for (var type : job.at("/children/codeVersions").properties()) {
@@ -28,7 +28,7 @@ public final class JobJson {
       type.getValue().forEachEntry((version, count) -> counts.add(count + " with " + version));
       if (counts.size() > 1) {
         warnings.add(
-            "The children of the type %s ran with different code versions: %s."
+            "The children of type %s ran with different code versions: %s."
                 .formatted(type.getKey(), String.join(", ", counts)));
       }
     }
@@ -36,15 +36,15 @@ public final class JobJson {
   }
 
   /**
-   * Divides the files of a result as {@link FileLayout} does, so a name that is taken begins a
-   * further group. The files of a group may name each other, as a playlist names its segments. So
-   * only one that is alone in its group may be renamed.
+   * Splits a result's files into groups as {@link FileLayout} does: a duplicate name starts a new
+   * group. Files in a group may refer to each other, as a playlist refers to its segments, so a
+   * file may be renamed only if it is alone in its group.
    */
   public static List<List<JsonNode>> groupsOf(JsonNode files) {
     List<List<JsonNode>> groups = new ArrayList<>();
     Set<String> taken = new HashSet<>();
     for (JsonNode file : files) {
-      String name = FileLayout.folded(nameOf(file));
+      String name = FileLayout.normalizedName(nameOf(file));
       if (groups.isEmpty() || taken.contains(name)) {
         groups.add(new ArrayList<>());
         taken.clear();
@@ -55,7 +55,9 @@ public final class JobJson {
     return groups;
   }
 
-  /** Whether a result is a value with files in it, rather than one file or none. */
+  /**
+   * Whether a result is a JSON value with embedded files, as opposed to a single file or no files.
+   */
   public static boolean hasFilesWithin(JsonNode result) {
     return !result.at("/files/0/place").asString("").isEmpty();
   }

@@ -18,13 +18,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The option {@code --join}, which redeems an invitation before the peer starts. A container or a
- * systemd unit passes the option at every start, so a member must start even if its invitation is
- * spent or the inviter is off.
+ * Implements {@code --join}, which redeems an invitation before the peer starts. A container or
+ * systemd unit passes the option on every start, so an existing member must be able to start even
+ * if its invitation is already used or the inviter is offline.
  */
 public record Joining(Terminal terminal, Settings settings) {
 
-  /** Whether this machine has joined another one's network before. */
+  /** Whether this machine has already joined a network founded by another machine. */
   public boolean hasJoined() throws IOException {
     Path keyFile = settings.identityKeyFile();
     return Files.exists(keyFile)
@@ -34,7 +34,8 @@ public record Joining(Terminal terminal, Settings settings) {
 
   public void join() throws IOException {
     if (AddressFile.find(settings.accessKeyFile()).isPresent()) {
-      throw new IOException("A peer already runs with this data. Stop it, and join again.");
+      throw new IOException(
+          "A peer is already running with this data folder. Stop it, and join again.");
     }
     Path keyFile = settings.identityKeyFile();
     PrivateFiles.createDirectoryOf(keyFile);
@@ -55,13 +56,13 @@ public record Joining(Terminal terminal, Settings settings) {
     Invitation invitation = Invitation.parse(line).at(settings.bootstrap());
     if (invitation.inviter().equals(identity.peerId())) {
       throw new IOException(
-          "The data folder %s is a copy of the inviting machine's, with its keys. Delete the peer's files from this copy, and join again. Leave that folder out when you copy a project."
+          "The data folder %s was copied from the inviting machine, including its keys. Delete the peer's files from this copy, and join again. Exclude that folder when you copy a project."
               .formatted(keyFile.getParent()));
     }
     if (!JoinClient.rejoin(invitation, identity.peerId(), file)) {
       if (hasJoined) {
         terminal.note(
-            "%s already has the identity of a member. If it was copied from another machine, delete the peer's files there, and join with a new invitation."
+            "%s already has the identity of a member. If this folder was copied from another machine, delete the peer's files from the copy, and join with a new invitation."
                 .formatted(keyFile.getParent()));
       }
       redeem(invitation, identity, file);
@@ -72,7 +73,7 @@ public record Joining(Terminal terminal, Settings settings) {
       throws IOException {
     if (!invitation.version().equals(Version.CURRENT)) {
       terminal.note(
-          "The inviting machine has Grapevine %s, and this one has %s. Install the same on both."
+          "The inviting machine has Grapevine %s, and this one has %s. Install the same version on both."
               .formatted(invitation.version(), Version.CURRENT));
     }
     FailedJoin latest = new FailedJoin(file.path().resolveSibling(""));
@@ -84,7 +85,7 @@ public record Joining(Terminal terminal, Settings settings) {
       String reason = String.valueOf(failed.getMessage());
       if (JoinClient.isMember(invitation, identity.peerId(), file)) {
         terminal.note(
-            "This machine stays a member, although the invitation did not work: " + reason);
+            "This machine is still a member, although the invitation did not work: " + reason);
         return;
       }
       latest.record(reason, failed instanceof DialException ? invitation.addresses() : List.of());
@@ -92,7 +93,10 @@ public record Joining(Terminal terminal, Settings settings) {
     }
   }
 
-  /** Says why the latest join with this data folder failed, and what to do; empty if it did not. */
+  /**
+   * Returns the cause of the last failed join in this data folder, with advice. Returns empty if
+   * the last join did not fail.
+   */
   static Optional<String> lastFailure(Path data) {
     return new FailedJoin(data).examine().map(why -> why.message() + " " + why.advice());
   }

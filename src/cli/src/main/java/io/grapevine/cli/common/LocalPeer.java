@@ -10,14 +10,15 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Finds the peer of the working directory, or else the one that this user started last. A peer is
- * identified by the path of its access key, because its {@code AddressFile} is beside that.
+ * Finds the peer in the working directory, or otherwise the peer that this user started last. A
+ * peer is identified by the path of its access key, because its {@code AddressFile} is in the same
+ * folder.
  */
 public record LocalPeer(Terminal terminal) {
 
   /**
-   * A stopped peer in this folder still counts, so that a command never acts on another one by
-   * surprise.
+   * Returns the path of the peer's access key. A peer in the working directory takes precedence
+   * even if it is stopped, so that a command never acts on another peer unexpectedly.
    */
   Path accessKeyFile() throws IOException {
     Settings here = new Settings(terminal, List.of());
@@ -30,9 +31,12 @@ public record LocalPeer(Terminal terminal) {
     return Path.of(Files.readString(lastPeer()));
   }
 
-  /** Records a peer that has just started, if its data is where the settings say. */
+  /**
+   * Records a newly started peer as the most recent one, provided that its key file is at the
+   * configured path.
+   */
   public void remember(Settings settings) {
-    // Java's home folder is "?" for a user without a name, as in some containers.
+    // The user.home property is "?" for a user without a passwd entry, as in some containers.
     if (!Files.exists(settings.identityKeyFile()) || !lastPeer().isAbsolute()) {
       return;
     }
@@ -40,7 +44,8 @@ public record LocalPeer(Terminal terminal) {
       PrivateFiles.createDirectoryOf(lastPeer());
       SecretFile.replace(lastPeer(), settings.accessKeyFile().toString().getBytes(UTF_8));
     } catch (IOException _) {
-      // A service may have no writable home. Commands in the peer's folder still find it.
+      // Ignore the failure: a service account may have no writable home. Commands still find the
+      // peer if they are run in its folder.
     }
   }
 

@@ -33,14 +33,14 @@ import tools.jackson.databind.node.MissingNode;
 /**
  * Calls the REST API of the peer at {@code GRAPEVINE_URL}, or else of the {@link LocalPeer}.
  *
- * <p>Each call finds a local peer anew, and by its {@link AddressFile} only. The peer may have been
- * restarted, and a program of another user may have its old port.
+ * <p>The address of a local peer is read from its {@link AddressFile} on every call and never
+ * cached. The peer may have restarted, and another user's process may now own its old port.
  */
 public final class PeerClient {
-  /** The size of the pieces in which files are read, sent and received. */
+  /** The buffer size for reading, uploading and downloading files. */
   static final int BUFFER_BYTES = 128 << 10;
 
-  /** With this {@code Accept} header, the files within a result are listed with their digests. */
+  /** The {@code Accept} header that requests a list of a result's files with their digests. */
   public static final String LISTED_FILES = "application/vnd.grapevine.files+json, */*;q=0.1";
 
   static final String ANY_RESULT = "application/json, */*;q=0.1";
@@ -55,14 +55,16 @@ public final class PeerClient {
   private final Terminal terminal;
   private @Nullable HttpClient http;
 
-  /** The URL and the credential are found together, so that one peer never gets that of another. */
+  /**
+   * A peer's URL and credential, resolved together so that a key is never sent to the wrong peer.
+   */
   private record Target(String url, Optional<String> credential) {}
 
   public PeerClient(Terminal terminal) {
     this.terminal = terminal;
   }
 
-  /** Returns the URL of the peer, without a slash at its end. */
+  /** Returns the URL of the peer, without a trailing slash. */
   public String url() throws IOException {
     return target().url();
   }
@@ -91,19 +93,19 @@ public final class PeerClient {
   }
 
   /**
-   * Makes a call without a body.
+   * Sends a request without a body.
    *
    * @param path the part after {@code /api/v1}, such as {@code /network/members}
    * @return the JSON of the response; a missing node if the response is empty
-   * @throws IOException if the peer does not answer, or refuses
+   * @throws IOException if the peer does not respond or rejects the request
    */
   public JsonNode call(String method, String path) throws IOException {
     return call(path, request -> request.method(method, BodyPublishers.noBody()));
   }
 
   /**
-   * Passes the pages of a list or of a call by filter to a reader, for as long as that returns
-   * true. The path must have a query.
+   * Passes each page of a paginated response to {@code reader}, until it returns false or there are
+   * no more pages. The path must already contain a query string.
    */
   public void forEachPage(String method, String path, Predicate<JsonNode> reader)
       throws IOException {
@@ -137,8 +139,8 @@ public final class PeerClient {
   }
 
   /**
-   * Encodes options of the form NAME=VALUE. Only the first equals sign separates, as in
-   * label=team=search.
+   * URL-encodes options of the form NAME=VALUE. Only the first equals sign is a separator, so
+   * label=team=search has the value team=search.
    */
   public static String query(List<String> options) {
     return options.stream()
@@ -150,12 +152,14 @@ public final class PeerClient {
     return name + "=" + URLEncoder.encode(value.toString(), StandardCharsets.UTF_8);
   }
 
-  /** Opens a response of any length and duration. */
+  /** Opens a streaming response, with no limit on its size or duration. */
   public InputStream open(String path) throws IOException {
     return open(path, ANY_RESULT, 0);
   }
 
-  /** Like {@link #open(String)}, but with this {@code Accept} header, and from this byte on. */
+  /**
+   * Like {@link #open(String)}, but with the given {@code Accept} header and starting byte offset.
+   */
   InputStream open(String path, String accept, long from) throws IOException {
     Target target = target();
     HttpRequest.Builder request = request(target, path).setHeader("Accept", accept);
@@ -169,12 +173,12 @@ public final class PeerClient {
         throw refusal(target, response.statusCode(), parse(problem.readNBytes(MAX_RESPONSE_BYTES)));
       }
     }
-    // A proxy may ignore the range.
+    // If a proxy ignored the range and sent the whole body, skip to the requested offset.
     response.body().skipNBytes(response.statusCode() == 206 ? 0 : from);
     return response.body();
   }
 
-  /** Makes a call whose method, headers and body the caller sets. */
+  /** Sends a request whose method, headers and body are set by {@code details}. */
   public JsonNode call(String path, UnaryOperator<HttpRequest.Builder> details) throws IOException {
     Target target = target();
     HttpResponse<byte[]> response =
@@ -188,7 +192,7 @@ public final class PeerClient {
     }
     if (body.isMissingNode() && response.body().length > 0) {
       throw new IOException(
-          "%s did not answer with JSON. Check that it is a peer.".formatted(target.url()));
+          "%s did not respond with JSON. Check that it is a peer.".formatted(target.url()));
     }
     return body;
   }
@@ -203,7 +207,7 @@ public final class PeerClient {
           .ifPresent(key -> request.header("Authorization", "Bearer " + key.strip()));
       return request;
     } catch (IllegalArgumentException malformed) {
-      // The JDK's message would show the key.
+      // Replace the JDK's message, which would reveal the key.
       throw new IOException("%s or %s is malformed. Check both.".formatted(URL, KEY), malformed);
     }
   }
@@ -215,7 +219,8 @@ public final class PeerClient {
             / MIN_BYTES_PER_SECOND;
     var response = http().sendAsync(request, body);
     try {
-      // The timeout of a request would cover only the headers of the response.
+      // Apply the timeout here, because HttpRequest's own timeout covers only the response headers,
+      // not the body.
       return response.get(TIMEOUT_SECONDS + uploadSeconds, TimeUnit.SECONDS);
     } catch (ExecutionException | TimeoutException failed) {
       response.cancel(true);
@@ -225,7 +230,7 @@ public final class PeerClient {
         }
       }
       throw new CallException(
-          "The peer at %s does not answer (%s). Check its address and its log."
+          "The peer at %s is not responding (%s). Check its address and its log."
               .formatted(target.url(), Objects.requireNonNullElse(failed.getCause(), failed)),
           failed);
     } catch (InterruptedException interrupted) {
@@ -236,7 +241,8 @@ public final class PeerClient {
 
   private synchronized HttpClient http() {
     if (http == null) {
-      // The client has no option for this, and its default of 16 KiB makes large files slow.
+      // The builder has no option for the buffer size, and the 16 KiB default slows large
+      // transfers.
       System.setProperty("jdk.httpclient.bufsize", Integer.toString(BUFFER_BYTES));
       http =
           HttpClient.newBuilder()
@@ -247,7 +253,7 @@ public final class PeerClient {
     return http;
   }
 
-  /** Ends the client's threads, for which the JVM would wait a moment at its exit. */
+  /** Stops the HTTP client's threads, which would otherwise delay JVM exit. */
   public synchronized void close() {
     if (http != null) {
       http.shutdownNow();
@@ -270,7 +276,7 @@ public final class PeerClient {
 
   private String explain(Target target, int status, JsonNode problem) {
     if (status == 401 && terminal.variable(URL).isPresent()) {
-      return "The peer at %s needs one of its keys. Put it into %s.".formatted(target.url(), KEY);
+      return "The peer at %s requires a valid API key. Set it in %s.".formatted(target.url(), KEY);
     }
     String detail = problem.path("detail").asString(problem.path("title").asString(""));
     boolean explainsItself =
@@ -278,6 +284,6 @@ public final class PeerClient {
             && !detail.isEmpty();
     return explainsItself
         ? detail
-        : "The peer at %s answered with status %s. %s".formatted(target.url(), status, detail);
+        : "The peer at %s responded with status %s. %s".formatted(target.url(), status, detail);
   }
 }

@@ -4,7 +4,10 @@ import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 
-/** Shows a transfer of at least 1 MB on stderr, if that is a terminal. Closing erases the bar. */
+/**
+ * A progress bar for transfers of at least 1 MB, drawn on stderr if that is a terminal. Closing the
+ * bar erases it.
+ */
 public final class ProgressBar implements AutoCloseable {
   private static final int MEGABYTE = 1_000_000;
 
@@ -19,7 +22,7 @@ public final class ProgressBar implements AutoCloseable {
     this.verb = verb;
   }
 
-  /** Adds bytes to the size of the transfer. */
+  /** Increases the expected total size of the transfer. */
   public synchronized void expect(long bytes) {
     total += bytes;
   }
@@ -48,7 +51,7 @@ public final class ProgressBar implements AutoCloseable {
 
   @Override
   public synchronized void close() {
-    // The HTTP client may still read after a failure, which must not draw the bar again.
+    // The HTTP client may keep reading after a failure. Those reads must not redraw the bar.
     total = 0;
     if (shown >= 0) {
       terminal.err().print("\r\033[K");

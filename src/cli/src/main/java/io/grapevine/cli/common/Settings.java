@@ -11,13 +11,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The few settings of a peer that commands need without Spring. They come from arguments and
- * environment variables; configuration files are not read.
+ * The few peer settings that commands need without starting Spring. They are read from arguments
+ * and environment variables, but not from configuration files.
  */
 public record Settings(Terminal terminal, List<String> arguments) {
   private static final Pattern SETTING = Pattern.compile("(?s)--([^=]+\\.[^=]+|debug|trace)(=.*)?");
 
-  /** Whether an argument is meant for Spring, as {@code --server.port=9090} is. */
+  /** Whether an argument is a Spring setting, such as {@code --server.port=9090}. */
   public static boolean isSetting(String argument) {
     return SETTING.matcher(argument).matches();
   }
@@ -40,9 +40,10 @@ public record Settings(Terminal terminal, List<String> arguments) {
     return addresses;
   }
 
-  /** Adds a setting, unless the user has chosen its value. */
+  /** Adds a setting, unless the user has already set it. */
   public Settings withDefault(String name, Object value) {
-    // Spring would otherwise read a placeholder in a docstring or in the argument of a command.
+    // Escape "${", which may occur in a docstring or command argument. Otherwise Spring would
+    // resolve it as a placeholder.
     String argument = "--" + name + "=" + value.toString().replace("${", "\\${");
     return find(name).isPresent()
         ? this

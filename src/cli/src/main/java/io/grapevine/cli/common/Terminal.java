@@ -25,8 +25,9 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The surroundings of a command. Commands print through its methods, because other machines choose
- * names and messages, and a terminal obeys the escape sequences in them.
+ * The environment and standard streams of a command. Commands must print through these methods,
+ * which sanitize the output: names and messages come from other machines and could contain terminal
+ * escape sequences.
  *
  * @param folder the working directory; absolute
  * @param isInteractive whether stdout is a terminal
@@ -62,8 +63,9 @@ public record Terminal(
   }
 
   /**
-   * The JDK has a console only if stdin is a terminal too, which it is not under xargs, for
-   * example. So this asks whether the stream is a character device, where the system can tell.
+   * Checks whether a stream is a character device, falling back to {@link System#console}. The
+   * console alone is not enough, because it exists only if stdin is also a terminal, which is not
+   * the case under xargs, for example.
    */
   private static boolean isTerminal(Path stream) {
     try {
@@ -74,12 +76,12 @@ public record Terminal(
     }
   }
 
-  /** The same terminal, for work that must not draw progress bars of its own. */
+  /** Returns a copy of this terminal with progress bars disabled. */
   public Terminal withoutProgress() {
     return new Terminal(environment, folder, in, out, err, isInteractive, false);
   }
 
-  /** Prints one line of a result to stdout. A line break in the text cannot forge a second line. */
+  /** Prints one line of output to stdout. Embedded line breaks are replaced to prevent spoofing. */
   public void print(String line) {
     out.println(sanitize(line));
   }
@@ -89,10 +91,7 @@ public record Terminal(
     err.println(sanitize(line));
   }
 
-  /**
-   * Copies a log or another text as it comes. Of the control characters, only line breaks and tabs
-   * stay.
-   */
+  /** Streams a log or other text to {@code target}, sanitized by {@link #sanitizeLines}. */
   public static void copyText(InputStream source, PrintStream target) throws IOException {
     try (Reader text = new InputStreamReader(source, UTF_8)) {
       char[] buffer = new char[8_192];
@@ -103,8 +102,8 @@ public record Terminal(
   }
 
   /**
-   * Makes a text of several lines safe. Colours are dropped, and each update of a progress bar
-   * becomes a line.
+   * Sanitizes multi-line text. Color codes are removed, carriage returns (as used by progress bars)
+   * become line breaks, and other control characters except tabs become "?".
    */
   public static String sanitizeLines(String text) {
     String plain = text.replaceAll("\\e\\[[0-9;]*[mK]", "").replaceAll("\r\n?", "\n");
@@ -152,7 +151,9 @@ public record Terminal(
     return Optional.ofNullable(environment.get(name)).filter(value -> !value.isBlank());
   }
 
-  /** Returns the folder for the command's own files, by the XDG Base Directory Specification. */
+  /**
+   * Returns the folder for the command's own files, following the XDG Base Directory Specification.
+   */
   public Path stateFolder() {
     Path home = Path.of(variable("HOME").orElse(System.getProperty("user.home")));
     return variable("XDG_STATE_HOME")
@@ -163,8 +164,8 @@ public record Terminal(
   }
 
   /**
-   * Formats a timestamp of the API in the local time zone, as in 2030-01-31 14:30. It is empty for
-   * null.
+   * Formats an API timestamp in the local time zone, such as 2030-01-31 14:30. Returns an empty
+   * string for null.
    */
   public static String localTime(JsonNode timestamp) {
     return !timestamp.isString()

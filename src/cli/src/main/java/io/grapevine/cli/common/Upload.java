@@ -34,32 +34,35 @@ import java.util.regex.Pattern;
 /**
  * Builds the request for a payload. Files are streamed from the disk.
  *
- * @param digests the digests of the files that the caller has read already
+ * @param digests the digests of the files that the caller has already hashed
  */
 public record Upload(
     Terminal terminal, PeerClient peer, ProgressBar bar, Map<Path, Digest> digests) {
   private static final Pattern FIELD_NAME = Pattern.compile("(?U)^\\w[\\w.\\[\\]-]*=");
 
-  /** Up to this size, sending a file costs no more than asking whether the peer has it. */
+  /**
+   * Files up to this size are always uploaded, because that costs no more than checking whether the
+   * peer already has them.
+   */
   private static final int MAX_ALWAYS_SENT = 64 << 10;
 
   public static boolean isField(String word) {
     return FIELD_NAME.matcher(word).find();
   }
 
-  /** The file that a word of the form {@code @FILE} or {@code NAME=@FILE} names. */
+  /** Returns the file referenced by an argument of the form {@code @FILE} or {@code NAME=@FILE}. */
   public static Optional<Path> fileIn(String word, Terminal terminal) {
     return Optional.of(FIELD_NAME.matcher(word).replaceFirst(""))
         .filter(value -> value.startsWith("@"))
         .map(value -> terminal.folder().resolve(value.substring(1)));
   }
 
-  /** Says what is wrong with the words of a payload. */
-  public static Optional<String> mistakeIn(List<String> payload, Terminal terminal) {
+  /** Validates the payload arguments, and returns an error message if they are invalid. */
+  public static Optional<String> findUsageError(List<String> payload, Terminal terminal) {
     for (String word : payload) {
 
-      boolean isWhole = word.startsWith("@") || JsonText.isValue(word.getBytes(UTF_8));
-      if (isWhole ? payload.size() > 1 : !isField(word)) {
+      boolean isEntirePayload = word.startsWith("@") || JsonText.isValue(word.getBytes(UTF_8));
+      if (isEntirePayload ? payload.size() > 1 : !isField(word)) {
         return Optional.of(
             "The payload must be one JSON value, such as '\"text\"' or '{\"size\": 3}', or one"
                 + " @FILE, or fields such as video=@a.mkv width=640.");
@@ -72,14 +75,16 @@ public record Upload(
     return Optional.empty();
   }
 
-  /** Builds the request for words without a {@linkplain #mistakeIn mistake}. */
+  /**
+   * Builds the request for payload arguments that have been {@linkplain #findUsageError validated}.
+   */
   public UnaryOperator<HttpRequest.Builder> of(List<String> payload) throws IOException {
     String first = payload.isEmpty() ? "null" : payload.getFirst();
     if (isField(first)) {
       return form(payload);
     }
     Optional<Path> file = fileIn(first, terminal);
-    // A JSON file is a JSON payload.
+    // A JSON file is sent as a plain JSON payload, not as a named file.
     return file.isPresent()
         ? file(file.get(), !mediaType(file.get().toFile().getName()).equals(Content.JSON))
         : json(first);
@@ -89,7 +94,10 @@ public record Upload(
     return request -> request.header("Content-Type", Content.JSON).POST(ofString(text));
   }
 
-  /** Sends a file as the body. Only with its name does it travel as a file. */
+  /**
+   * Uses a file as the request body. The peer treats the payload as a file only if {@code withName}
+   * is true.
+   */
   public UnaryOperator<HttpRequest.Builder> file(Path file, boolean withName) throws IOException {
     String name = file.toFile().getName();
     BodyPublisher body = content(file);
@@ -102,7 +110,9 @@ public record Upload(
     };
   }
 
-  /** A form (RFC 7578) of fields such as {@code width=640} and {@code video=@a.mkv}. */
+  /**
+   * Builds a multipart form (RFC 7578) from fields like {@code width=640} or {@code video=@a.mkv}.
+   */
   private UnaryOperator<HttpRequest.Builder> form(List<String> fields) throws IOException {
     String boundary = UUID.randomUUID().toString();
     List<BodyPublisher> pieces = new ArrayList<>();
@@ -167,8 +177,8 @@ public record Upload(
   }
 
   /**
-   * Opens a file for reading. A read fails if the file has changed, since the job would get a
-   * mixture.
+   * Opens a file for reading. Reads fail if the file is modified, because the job would otherwise
+   * receive a mix of old and new content.
    */
   private InputStream open(Path file, long size) {
     try {
@@ -181,7 +191,7 @@ public record Upload(
             throw new FileSystemException(
                 file.toString(),
                 null,
-                "The file has changed while it was sent. Finish writing it first.");
+                "The file changed during the upload. Finish writing it first.");
           }
           return count;
         }

@@ -1,6 +1,6 @@
 /**
- * What the commands share: the terminal, the REST client with its uploads and downloads, and the
- * settings of the local peer.
+ * Code shared by the commands: the terminal, the REST client with uploads and downloads, and the
+ * local peer's settings.
  */
 @NullMarked
 package io.grapevine.cli.common;

@@ -20,13 +20,14 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * Runs one job for each file of a folder. It is only a client, and {@link MapRun} does its work.
+ * Runs one job for each file in a folder. This class parses the arguments, and {@link MapRun} does
+ * the work through the REST API.
  */
 @Command(
     name = "map",
     description = {
-      "Submit a job for each file, and save each result as soon as it is there.",
-      "The same command later goes on where it has stopped, and repeats what has failed or changed."
+      "Submit a job for each file, and save each result as soon as it is ready.",
+      "Run the same command again to resume, and to redo files that failed or changed."
     })
 public final class MapCommand extends PeerCommand {
   @Parameters(index = "0", paramLabel = "TYPE", description = "The work type.")
@@ -37,8 +38,8 @@ public final class MapCommand extends PeerCommand {
       arity = "1..*",
       paramLabel = "INPUT",
       description =
-          "Folders or files, and further fields as NAME=TEXT or NAME=@FILE. With those, NAME=@{}"
-              + " names the field that gets each file.")
+          "Folders or files, and optional extra fields as NAME=TEXT or NAME=@FILE. With extra"
+              + " fields, use NAME=@{} to name the field that receives each file.")
   List<String> words = new ArrayList<>();
 
   @Option(
@@ -51,7 +52,7 @@ public final class MapCommand extends PeerCommand {
   @Option(
       names = {"-o", "--option"},
       paramLabel = "NAME=VALUE",
-      description = "An option of each job, such as attemptTimeout=2h.")
+      description = "An option for each job, such as attemptTimeout=2h.")
   List<String> options = new ArrayList<>();
 
   public MapCommand(Terminal terminal, PeerClient peer) {
@@ -73,7 +74,7 @@ public final class MapCommand extends PeerCommand {
       terminal.note(String.valueOf(mistake.getMessage()));
       return ExitCode.USAGE;
     }
-    // Later calls wait for a peer that is away, but a wrong address or key should show at once.
+    // Fail fast on a wrong address or key. Later calls retry while the peer is unreachable.
     var _ = peer.call("GET", "/queues/" + type);
     try (var journal = new MapJournal(target)) {
       List<MapInput> inputs = MapInput.of(files, journal);
@@ -90,7 +91,7 @@ public final class MapCommand extends PeerCommand {
     }
   }
 
-  /** A folder may have a name such as {@code year=2030}. */
+  /** Whether an argument is a form field rather than an existing path such as {@code year=2030}. */
   private boolean isField(String word) {
     return Upload.isField(word) && !new File(terminal.folder().toFile(), word).exists();
   }

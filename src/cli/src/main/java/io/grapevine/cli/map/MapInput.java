@@ -1,6 +1,6 @@
 package io.grapevine.cli.map;
 
-import static io.grapevine.files.FileLayout.folded;
+import static io.grapevine.files.FileLayout.normalizedName;
 import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
@@ -26,26 +26,27 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * One file of a {@code map}.
+ * One input file of the {@code map} command.
  *
  * @param name the relative path of the file, such as {@code talks/a.wav}
- * @param stem the relative path of its result without a suffix, such as {@code talks/a}
- * @param folderName the same for a result that is a folder
+ * @param stem the relative path of its result without an extension, such as {@code talks/a}
+ * @param folderName the relative path of its result if that is a folder
  */
 record MapInput(Path file, long size, String name, String stem, String folderName) {
   private static final Pattern SUFFIX = Pattern.compile("(?<=[^/])\\.[^./\\s]+\\z");
 
   /**
-   * Lists the files at or below these paths, by their relative paths.
+   * Recursively lists the files under the given paths, keyed by relative path.
    *
-   * @throws IllegalArgumentException if there are none, or their results would have no place
+   * @throws IllegalArgumentException if a path does not exist, there are no files, or the results
+   *     would collide with each other or with the inputs
    */
   static SortedMap<String, Path> find(List<Path> paths, Path output, Terminal terminal)
       throws IOException {
     Path realOutput = realPathOf(output);
     SortedMap<String, Path> files = new TreeMap<>();
     for (Path path : paths) {
-      require(Files.exists(path), path + " does not exist. Name folders or files.");
+      require(Files.exists(path), path + " does not exist. Specify folders or files.");
       Path root = path.toRealPath();
       require(
           !root.startsWith(realOutput) && !realOutput.startsWith(root),
@@ -56,7 +57,7 @@ record MapInput(Path file, long size, String name, String stem, String folderNam
               ? Path.of("")
               : nameOf(path.normalize(), terminal.folder());
       for (Path file : filesIn(root, terminal)) {
-        // Names that cannot be decoded would all look alike, so they are shown with escapes.
+        // Undecodable names could be indistinguishable, so they are percent-encoded.
         String name =
             isDecodable(file)
                 ? prefix.resolve(root.relativize(file)).toString().replace(File.separatorChar, '/')
@@ -64,15 +65,16 @@ record MapInput(Path file, long size, String name, String stem, String folderNam
         Path other = requireNonNullElse(files.put(name, file), file);
         require(
             other.equals(file),
-            "%s and %s would get the same result. Run the command in a folder above both."
+            "%s and %s would get the same result file. Run the command in a common parent folder."
                 .formatted(other, file));
       }
     }
-    require(!files.isEmpty(), "There are no files to work on. Name a folder that has some.");
+    require(
+        !files.isEmpty(), "There are no files to process. Specify a folder that contains files.");
     return files;
   }
 
-  /** Whether the path's bytes are text in the locale's encoding. */
+  /** Whether the path is valid in the locale's character encoding. */
   static boolean isDecodable(Path file) {
     try {
       return Path.of(file.toString()).equals(file);
@@ -110,7 +112,8 @@ record MapInput(Path file, long size, String name, String stem, String folderNam
             return attributes.isRegularFile() ? add(file) : FileVisitResult.CONTINUE;
           }
 
-          // An unreadable folder later fails like an unreadable file, and stops nothing else.
+          // List an unreadable folder as if it were a file. It then fails later as a single input,
+          // without aborting the others.
           @Override
           public FileVisitResult visitFileFailed(Path file, IOException failure) {
             return add(file);
@@ -123,7 +126,8 @@ record MapInput(Path file, long size, String name, String stem, String folderNam
             return FileVisitResult.CONTINUE;
           }
         };
-    // A pattern such as data/* names the keys themselves, but data/videos may be the user's.
+    // A glob such as data/* matches the peer's key files and grapevine-* folders, which must be
+    // skipped. Other subfolders, such as data/videos, may belong to the user and are not skipped.
     boolean mayBeOfPeer =
         !Files.isDirectory(root) || root.toFile().getName().startsWith("grapevine-");
     if (!mayBeOfPeer || !isDataOfPeer(root.resolveSibling(""), terminal)) {
@@ -138,30 +142,30 @@ record MapInput(Path file, long size, String name, String stem, String folderNam
             .map(folder::resolve)
             .anyMatch(Files::exists);
     if (isData) {
-      terminal.note(folder + " is skipped, because it has the keys or the store of a peer.");
+      terminal.note(folder + " was skipped, because it contains a peer's keys or store.");
     }
     return isData;
   }
 
   /**
-   * Names the results. A file keeps its suffix if its result would otherwise collide with that of
-   * another input, which may be one of an earlier run.
+   * Chooses the result name for each file. The input's extension is retained if the result would
+   * otherwise collide with that of another input, including inputs from earlier runs.
    */
   static List<MapInput> of(SortedMap<String, Path> files, MapJournal journal) {
     Stream<String> earlier = journal.all().stream().map(MapJournal.Entry::input);
     Map<String, Integer> uses = new HashMap<>();
     Set<String> folders = new HashSet<>();
     for (String name : Stream.concat(files.keySet().stream(), earlier).distinct().toList()) {
-      uses.merge(folded(withoutSuffix(name)), 1, Integer::sum);
+      uses.merge(normalizedName(withoutSuffix(name)), 1, Integer::sum);
       for (int end = name.lastIndexOf('/'); end > 0; end = name.lastIndexOf('/', end - 1)) {
-        folders.add(folded(name.substring(0, end)));
+        folders.add(normalizedName(name.substring(0, end)));
       }
     }
     List<MapInput> inputs = new ArrayList<>();
     files.forEach(
         (name, file) -> {
-          // A result that was saved without the suffix keeps its name, or it would stay behind, out
-          // of date.
+          // Reuse the name of a result that was saved without the input's extension. Otherwise the
+          // old file would be left behind with stale content.
           boolean hasShortName =
               journal.find(name).stream()
                   .flatMap(it -> it.written().keySet().stream())
@@ -170,7 +174,8 @@ record MapInput(Path file, long size, String name, String stem, String folderNam
                           !it.equals(name)
                               && !it.startsWith(name + ".")
                               && !it.startsWith(name + "/"));
-          boolean isShared = !hasShortName && uses.getOrDefault(folded(withoutSuffix(name)), 0) > 1;
+          boolean isShared =
+              !hasShortName && uses.getOrDefault(normalizedName(withoutSuffix(name)), 0) > 1;
           String stem = isShared ? name : withoutSuffix(name);
           inputs.add(
               new MapInput(
@@ -178,14 +183,15 @@ record MapInput(Path file, long size, String name, String stem, String folderNam
                   file.toFile().length(),
                   name,
                   stem,
-                  folders.contains(folded(stem)) ? name : stem));
+                  folders.contains(normalizedName(stem)) ? name : stem));
         });
     return inputs;
   }
 
   /**
-   * A result without a suffix keeps the input's whole name, so that access.log.1 does not become
-   * access.log. A suffix is not doubled, so data.csv.gz may become data.csv.
+   * Returns the result's path for the given extension. With no extension, the full input name is
+   * used, so that access.log.1 does not become access.log. An extension is never doubled, so
+   * data.csv.gz may become data.csv.
    */
   String resultWith(String suffix) {
     return suffix.isEmpty() ? name : stem.endsWith(suffix) ? stem : stem + suffix;

@@ -1,7 +1,7 @@
 package io.grapevine.cli.map;
 
+import io.grapevine.cli.common.CallBackoff;
 import io.grapevine.cli.common.CallException;
-import io.grapevine.cli.common.Patience;
 import io.grapevine.cli.common.PeerClient;
 import io.grapevine.cli.common.ProgressBar;
 import io.grapevine.cli.common.Terminal;
@@ -20,24 +20,31 @@ import java.util.concurrent.Semaphore;
 import java.util.function.UnaryOperator;
 import tools.jackson.databind.JsonNode;
 
-/** The calls of a {@code map} about its jobs. They wait for room, and for a peer that restarts. */
+/**
+ * The job API calls of the {@code map} command. They are retried while the peer is restarting or
+ * lacks disk space or queue capacity.
+ */
 final class MapJobs {
-  /** For so long the peer may be away before the command ends. */
+  /** How long the peer may be unreachable before the command fails. */
   static final Duration MAX_OUTAGE = Duration.ofMinutes(10);
 
-  /** For so long a file waits for room when no job of this command is left to free any. */
-  private static final Duration MAX_STANDSTILL = Duration.ofMinutes(1);
+  /**
+   * How long to retry a rejected upload once all of this command's jobs have been released, which
+   * means that the command cannot free any more space on the peer.
+   */
+  private static final Duration MAX_STALL = Duration.ofMinutes(1);
 
-  /** A file is sent at least so often, since the standstill may have been an outage. */
+  /** Minimum number of upload attempts per file, since an outage may have caused the failures. */
   private static final int MIN_TRIES = 3;
 
   /**
-   * Small files are sent side by side, which hides the round trips. A large one is sent alone, so
-   * that several cannot use up the room before any is whole.
+   * Limit on the total size of concurrent uploads. Small files are uploaded in parallel to hide
+   * latency. A large file is uploaded alone, so that several partial uploads cannot fill the peer's
+   * disk before any of them completes.
    */
   private static final int MEGABYTES_AT_ONCE = 16;
 
-  // With the poller, these limits make at most 14 calls at once.
+  // Together with the poller, these limits allow at most 14 concurrent requests.
   private static final int UPLOADS_AT_ONCE = 4;
   static final int DOWNLOADS_AT_ONCE = 5;
   private static final int RELEASES_AND_CANCELS_AT_ONCE = 4;
@@ -50,7 +57,7 @@ final class MapJobs {
 
   private final Semaphore changes = new Semaphore(RELEASES_AND_CANCELS_AT_ONCE, true);
 
-  /** The ids of the jobs that are awaited or not yet released. */
+  /** The ids of the jobs that are still pending or have not been released yet. */
   private final Set<String> open = ConcurrentHashMap.newKeySet();
 
   private volatile long lastReleaseAt = System.nanoTime();
@@ -62,10 +69,11 @@ final class MapJobs {
     this.progress = progress;
   }
 
-  /** Submits a file as soon as the peer has room for it, and returns the id of its job. */
+  /** Submits a file, retrying until the peer has capacity for it, and returns the job id. */
   String submit(MapInput input, Digest digest, String key)
       throws IOException, InterruptedException {
-    // A small file counts as a quarter of the limit, which bounds the number of uploads.
+    // Count each file as at least a quarter of the size limit, which also caps the number of
+    // concurrent uploads.
     int megabytes =
         Math.clamp(input.size() >> 20, MEGABYTES_AT_ONCE / UPLOADS_AT_ONCE, MEGABYTES_AT_ONCE);
     uploads.acquire(megabytes);
@@ -76,8 +84,8 @@ final class MapJobs {
           open.add(id);
           return id;
         } catch (CallException refused) {
-          requireHope(refused, tries);
-          Patience.pause(tries);
+          throwUnlessRetryable(refused, tries);
+          CallBackoff.sleep(tries);
         }
       }
     } finally {
@@ -93,7 +101,7 @@ final class MapJobs {
         template.fields().isEmpty()
             ? upload.file(input.file(), true)
             : upload.of(template.fieldsFor(input.file()));
-    // The peer can then refuse a large file before it is sent.
+    // With "Expect: 100-continue", the peer can reject a large file before it is uploaded.
     boolean isLarge = (input.size() >> 20) >= MEGABYTES_AT_ONCE;
     String path = "/queues/" + template.type() + "/jobs?" + PeerClient.query(template.options());
     return peer.call(
@@ -102,31 +110,34 @@ final class MapJobs {
         .asString("");
   }
 
-  /** Throws unless a later submission of the same file may be accepted. */
-  private void requireHope(CallException refused, int tries) throws IOException {
+  /** Throws unless a retry of the rejected submission may succeed. */
+  private void throwUnlessRetryable(CallException refused, int tries) throws IOException {
     if (!refused.isTemporary() && !refused.is("unknown-file")) {
       throw refused;
     }
-    // This waits out an outage. A peer that answers here has refused the file, even if it has only
-    // closed the connection.
+    // Wait out a possible outage by blocking until the peer responds. If the peer was up all along,
+    // the failure was a rejection of the file, even if it looked like a closed connection.
     var _ = call("/queues/" + template.type(), UnaryOperator.identity());
     if (tries >= MIN_TRIES && open.isEmpty()) {
-      progress.noteOnce("The next file waits for room. " + refused.getMessage());
+      progress.noteOnce(
+          "The next file is waiting for capacity on the peer. " + refused.getMessage());
     }
     boolean isStuck =
         tries >= MIN_TRIES
             && open.isEmpty()
-            && System.nanoTime() - lastReleaseAt > MAX_STANDSTILL.toNanos();
+            && System.nanoTime() - lastReleaseAt > MAX_STALL.toNanos();
     if (isStuck) {
       throw new FileFailedException(
           refused.status() == 0
-              ? "Its upload keeps breaking off. Check the peer's free disk space, and the limits of"
-                  + " any proxy."
+              ? "The upload was interrupted repeatedly. Check the peer's free disk space, and the"
+                  + " limits of any proxy."
               : refused.getMessage());
     }
   }
 
-  /** Notes that a job, perhaps of an earlier run, will be {@linkplain #release released}. */
+  /**
+   * Records that a job, possibly from an earlier run, has yet to be {@linkplain #release released}.
+   */
   void markOpen(String id) {
     open.add(id);
   }
@@ -141,7 +152,9 @@ final class MapJobs {
     open.remove(id);
   }
 
-  /** It does no harm if the job is gone, or is not in the state for this action. */
+  /**
+   * Applies an action to a job, ignoring permanent errors such as a deleted job or a wrong state.
+   */
   private void change(String id, String action) throws IOException {
     changes.acquireUninterruptibly();
     try {
@@ -157,12 +170,12 @@ final class MapJobs {
   }
 
   JsonNode call(String path, UnaryOperator<HttpRequest.Builder> details) throws IOException {
-    for (var patience = new Patience(MAX_OUTAGE); ; ) {
+    for (var backoff = new CallBackoff(MAX_OUTAGE); ; ) {
       try {
         return peer.call(path, details);
       } catch (CallException failed) {
-        patience.pauseAfter(failed);
-        progress.noteOnce("The peer is away or busy. This command waits for up to ten minutes.");
+        backoff.sleepOrRethrow(failed);
+        progress.noteOnce("The peer is unreachable or busy. Retrying for up to ten minutes.");
       }
     }
   }

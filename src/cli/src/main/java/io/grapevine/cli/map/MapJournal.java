@@ -27,8 +27,8 @@ import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * What {@code map} has done for an output folder. The journal is a file of JSON lines in a hidden
- * folder there, and the last line about an input counts. Safe for use by many threads.
+ * Records the progress of {@code map} for an output folder. The journal is a JSON Lines file in a
+ * hidden subfolder, in which the last line for each input wins. Thread-safe.
  */
 final class MapJournal implements Closeable {
   private static final JsonMapper JSON =
@@ -41,14 +41,14 @@ final class MapJournal implements Closeable {
   private final FileOutputStream lines;
   private final Map<String, Entry> entries = new ConcurrentHashMap<>();
 
-  /** What a result depends on. The options of its job are no part of that. */
+  /** Everything that determines a result. Job options are deliberately excluded. */
   record Work(String digest, String type, List<String> arguments) {}
 
   /**
    * A job that has not been released yet.
    *
    * @param key the idempotency key, which is recorded before the submission
-   * @param id the job's id, or null until the peer has answered
+   * @param id the job's id, or null until the peer has responded
    */
   record OpenJob(String key, List<String> options, @Nullable String id) {}
 
@@ -56,8 +56,8 @@ final class MapJournal implements Closeable {
    * The state of one input.
    *
    * @param source the absolute path of the input
-   * @param outputs the files of the result for this work, or none until all are saved
-   * @param written the digests of all files that were ever saved for this input, by their paths
+   * @param outputs the result files for the current {@code work}; empty until all are saved
+   * @param written the digests of all files that were ever saved for this input, keyed by path
    */
   record Entry(
       String input,
@@ -114,7 +114,7 @@ final class MapJournal implements Closeable {
       Entry entry = JSON.readValue(line, Entry.class);
       entries.put(entry.input(), entry);
     } catch (JacksonException _) {
-      // A crash has cut this line off, so the step that it records is repeated.
+      // A crash truncated this line. Ignoring it only causes the recorded step to be repeated.
     }
   }
 
@@ -130,7 +130,10 @@ final class MapJournal implements Closeable {
     return Optional.ofNullable(entries.get(input));
   }
 
-  /** Appends an entry and returns it. It survives a kill, and after {@link #sync} a power cut. */
+  /**
+   * Appends an entry and returns it. The entry survives a process crash, and after {@link #sync}
+   * also a power failure.
+   */
   synchronized Entry record(Entry entry) throws IOException {
     lines.write(lineOf(entry));
     entries.put(entry.input(), entry);

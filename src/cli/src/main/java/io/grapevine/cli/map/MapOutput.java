@@ -40,11 +40,11 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Names and saves the results of a {@code map}. Safe for use by many threads. */
+/** Names and saves the results of the {@code map} command. Thread-safe. */
 final class MapOutput {
   private static final Pattern SUFFIX = Pattern.compile("(\\.tar)?\\.\\w{1,16}\\z");
 
-  /** This mapper rounds no number of a result. */
+  /** Preserves the exact decimal value of the numbers in a result. */
   private static final JsonMapper JSON =
       JsonMapper.builder()
           .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
@@ -75,10 +75,10 @@ final class MapOutput {
   }
 
   /**
-   * Saves the result of a job and syncs it to disk. Returns the digests of its files by their
-   * paths.
+   * Saves the result of a job and syncs it to disk. Returns the digests of its files, keyed by
+   * path.
    *
-   * @param entry the input's entry, whose earlier results are all that may be replaced
+   * @param entry the input's journal entry; only files recorded in it may be overwritten
    */
   Map<String, String> save(MapInput input, JsonNode job, Entry entry)
       throws IOException, InterruptedException {
@@ -102,8 +102,9 @@ final class MapOutput {
         Download.save(output.bytes(), output.digest(), draft);
       }
       Map<String, String> saved = install(drafts, entry);
-      // An empty list of files is plain JSON. A single file may be another format, and deletes
-      // nothing.
+      // Delete the files of an earlier result if the new one has embedded files, or is plain JSON
+      // (which is what an empty file list looks like). A single-file result may just be the same
+      // output in another format, so nothing is deleted in that case.
       if (result.has("files") ? isFolder : Content.isJson(text(result, "mediaType"))) {
         deleteEarlier(folder.resolve(input.folderName()), saved.keySet(), entry);
       }
@@ -135,15 +136,16 @@ final class MapOutput {
           ? ".json"
           : mediaType.startsWith("text/") ? ".txt" : ".bin";
     }
-    // A result that is named exactly like its input keeps that name.
+    // If the result has the same name as its input, return no extension, so that it keeps that
+    // name.
     boolean isBare = name.equals(FileEntry.baseName(input.file().toString()));
     Matcher suffix = SUFFIX.matcher(name);
     return !isBare && suffix.find() ? suffix.group() : "";
   }
 
   /**
-   * Lists the files within a result. Unless it is only a list of them, its JSON is saved too, with
-   * the name of each file in its place.
+   * Lists the files embedded in a result. Unless the result is just an array of files, its JSON is
+   * included too, with each file replaced by its saved name.
    */
   private List<Output> filesOf(String job, String prefix) throws IOException {
     JsonNode listing;
@@ -184,29 +186,33 @@ final class MapOutput {
   private static List<String> namesOf(JsonNode files, Map<String, Integer> taken) {
     List<String> paths = new ArrayList<>();
     for (List<JsonNode> group : JobJson.groupsOf(files)) {
-      boolean needsOwn = group.size() > 1 && !paths.isEmpty();
-      String subfolder = needsOwn ? unusedName(JobJson.SUBFOLDER, taken) + "/" : "";
+      boolean needsSubfolder = group.size() > 1 && !paths.isEmpty();
+      String subfolder = needsSubfolder ? unusedName(JobJson.SUBFOLDER, taken) + "/" : "";
       group.forEach(file -> paths.add(unusedName(subfolder + JobJson.nameOf(file), taken)));
     }
     return paths;
   }
 
   private static String unusedName(String name, Map<String, Integer> taken) {
-    int number = taken.merge(FileLayout.folded(name), 1, Integer::sum);
+    int number = taken.merge(FileLayout.normalizedName(name), 1, Integer::sum);
     return number == 1 ? name : unusedName(JobJson.numbered(name, number), taken);
   }
 
-  /** Gives the drafts their names. The lock keeps two results from both finding one name free. */
+  /**
+   * Moves the downloads to their final paths. Synchronized so that two results cannot both see the
+   * same name as unused.
+   */
   private synchronized Map<String, String> install(Map<Path, Output> drafts, Entry entry)
       throws IOException {
     Map<String, String> saved = new LinkedHashMap<>();
     for (Output output : drafts.values()) {
       Path target = folder.resolve(output.path());
-      // A run that was killed may have saved this very file, without recording it.
+      // Also accept a file with the new digest: a killed run may have saved it without recording
+      // it.
       if (Files.exists(target, NOFOLLOW_LINKS)
           && !hasDigest(target, entry.written().get(output.path()), output.digest())) {
         throw new FileFailedException(
-            "%s is in the way, and is not as this command has written it. Move it away."
+            "%s already exists, and was modified or not written by this command. Move it elsewhere."
                 .formatted(target));
       }
       saved.put(output.path(), output.digest());
@@ -220,13 +226,13 @@ final class MapOutput {
   }
 
   /**
-   * Deletes what an earlier result has left in its folder, where it would look like a part of this
-   * one.
+   * Deletes unmodified files left over from an earlier result in the same folder, because they
+   * would look like part of the new result.
    */
-  private void deleteEarlier(Path own, Set<String> saved, Entry entry) throws IOException {
+  private void deleteEarlier(Path resultFolder, Set<String> saved, Entry entry) throws IOException {
     for (Map.Entry<String, String> old : entry.written().entrySet()) {
       Path file = folder.resolve(old.getKey());
-      if (file.resolveSibling("").normalize().startsWith(own.normalize())
+      if (file.resolveSibling("").normalize().startsWith(resultFolder.normalize())
           && !saved.contains(old.getKey())
           && hasDigest(file, old.getValue())) {
         Files.delete(file);

@@ -15,20 +15,20 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.MissingNode;
 
 /**
- * Waits for all jobs of a {@code map} on one connection, by asking which of them have finished. A
- * slow job therefore delays no other, and nothing is missed while the peer restarts.
+ * Waits for all jobs of the {@code map} command over one connection, by polling for finished jobs.
+ * A slow job therefore does not delay the others, and nothing is missed if the peer restarts.
  */
 final class MapPoller {
-  /** Between these limits, the delay is a tenth of the time since a job last finished. */
+  /** Minimum polling delay. The actual delay is a tenth of the time since a job last finished. */
   private static final long MIN_DELAY_MILLIS = 200;
 
   private static final long MAX_DELAY_MILLIS = 2_000;
 
-  /** Once no job has finished for this long, the user learns what the oldest one waits for. */
+  /** If no job finishes within this time, the user is shown why the oldest job is waiting. */
   private static final long QUIET_MILLIS = 10_000;
 
-  /** The most jobs that the peer reports in one answer. */
-  private static final int FULL_ANSWER = 50;
+  /** Maximum number of jobs that the peer returns in one response. */
+  private static final int MAX_JOBS_PER_RESPONSE = 50;
 
   private final MapJobs jobs;
   private final MapProgress progress;
@@ -63,7 +63,7 @@ final class MapPoller {
       if (quietMillis > QUIET_MILLIS) {
         explainWait();
       }
-      if (finished < FULL_ANSWER) {
+      if (finished < MAX_JOBS_PER_RESPONSE) {
         Thread.sleep(Math.clamp(quietMillis / 10, MIN_DELAY_MILLIS, MAX_DELAY_MILLIS));
       }
     }
@@ -86,13 +86,13 @@ final class MapPoller {
 
   private void explainWait() throws IOException {
     try {
-      // Only this thread removes jobs, so there still is one.
+      // Only this thread removes jobs, so the map is not empty.
       JsonNode job = jobs.call("/jobs/" + awaited.firstKey(), it -> it);
       if (job.hasNonNull("waitsFor")) {
-        progress.noteOnce("The next job waits. " + job.path("waitsFor").asString(""));
+        progress.noteOnce("The next job is waiting. " + job.path("waitsFor").asString(""));
       }
     } catch (CallException refused) {
-      // The next poll reports a job that is gone.
+      // Ignore permanent errors: if the job was deleted, the next poll reports that.
       if (refused.isTemporary()) {
         throw refused;
       }

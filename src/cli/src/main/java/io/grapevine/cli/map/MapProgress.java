@@ -12,12 +12,12 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import tools.jackson.databind.JsonNode;
 
-/** The progress bar of a {@code map}, and the report at its end. Safe for use by many threads. */
+/** The progress bar and final summary of the {@code map} command. Thread-safe. */
 final class MapProgress implements AutoCloseable {
   private static final String ERASE_LINE = "\r\033[K";
   private static final int WIDTH = 20;
 
-  /** For the estimate of the time, each job costs as much as so many further bytes. */
+  /** Fixed overhead per job, expressed in bytes, for estimating the remaining time. */
   private static final long BYTES_PER_JOB = 100_000;
 
   private final Terminal terminal;
@@ -76,7 +76,9 @@ final class MapProgress implements AutoCloseable {
     return !failures.isEmpty();
   }
 
-  /** Prints a line above the bar, unless an earlier one differed only in its numbers. */
+  /**
+   * Prints a line above the bar, unless the same line has already been printed (ignoring digits).
+   */
   synchronized void noteOnce(String line) {
     if (noted.add(line.replaceAll("\\d", ""))) {
       note(line);
@@ -136,10 +138,10 @@ final class MapProgress implements AutoCloseable {
     note("Files: %s saved, %s already done, %s failed.".formatted(saved, skipped, failures.size()));
     if (saved + skipped + failures.size() < total) {
       note(
-          "The jobs that were submitted keep running. The same command collects them, and goes"
-              + " on.");
+          "The jobs that were submitted keep running. Run the same command again to collect their"
+              + " results and continue.");
     } else if (hasFailures()) {
-      note("The same command repeats only what has failed.");
+      note("Run the same command again to retry only the failed files.");
     }
   }
 

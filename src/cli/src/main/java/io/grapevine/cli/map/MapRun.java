@@ -30,18 +30,18 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Takes each file of a {@code map} through its steps, on a virtual thread: submit a job, await it,
- * save its result, and release it.
+ * Processes each input file of the {@code map} command on a virtual thread: submits a job, waits
+ * for it, saves its result, and releases it.
  *
- * <p>The journal gets a line between any two steps, and each step can be repeated. For example, the
- * command is killed just after a submission. The next run finds only the idempotency key, submits
- * the file with it again, and so gets the same job.
+ * <p>Each step is recorded in the journal and is idempotent. For example, if the command is killed
+ * just after a submission, the next run finds only the idempotency key. It resubmits the file with
+ * that key and gets the same job back.
  */
 final class MapRun {
-  /** The most files that are under way at once. */
+  /** Maximum number of files in progress at a time. */
   private static final int WINDOW = 200;
 
-  /** A file fails once the peer has lost so many of its results. */
+  /** Number of times that the peer may lose a file's job or result before the file fails. */
   private static final int MAX_LOSSES = 3;
 
   private final MapJobs jobs;
@@ -73,11 +73,11 @@ final class MapRun {
     this.progress = progress;
   }
 
-  /** Returns when each file is done or has failed, and throws if no file could go on. */
+  /** Returns when every file is done or has failed. Throws on an error that affects all files. */
   void run(List<MapInput> inputs) throws IOException {
     cancelOrphans(inputs);
-    // The jobs of an earlier run come first, since their results may have the room that new ones
-    // need.
+    // Handle jobs from an earlier run first, because their results may occupy disk space that new
+    // jobs need.
     Queue<MapInput> waiting =
         inputs.stream()
             .sorted(Comparator.comparing(it -> journal.find(it.name()).map(Entry::job).isEmpty()))
@@ -85,7 +85,7 @@ final class MapRun {
     ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     try {
       var ends = new ExecutorCompletionService<Boolean>(threads);
-      // This task ends only by failing, which ends the run.
+      // The poller terminates only by throwing, which aborts the run.
       var _ =
           ends.submit(
               () -> {
@@ -117,7 +117,10 @@ final class MapRun {
     }
   }
 
-  /** The job of a file that was deleted, perhaps because it hung, must not hold a slot or room. */
+  /**
+   * Cancels and releases jobs whose input file was deleted (perhaps because the job hung), so that
+   * they no longer occupy a slot or disk space.
+   */
   private void cancelOrphans(List<MapInput> inputs) throws IOException {
     Set<String> names = inputs.stream().map(MapInput::name).collect(Collectors.toSet());
     for (Entry entry : journal.all()) {
@@ -147,7 +150,9 @@ final class MapRun {
     release(input.name());
   }
 
-  /** Returns the entry to go on with, and cancels an earlier job that is no longer wanted. */
+  /**
+   * Returns the journal entry to continue from, and cancels an earlier job that is now obsolete.
+   */
   private Entry plan(MapInput input) throws IOException, InterruptedException {
     Work work = new Work(digestOf(input).hex(), template.type().name(), template.arguments());
     String source = input.file().toString();
@@ -159,7 +164,7 @@ final class MapRun {
         !earlier.source().equals(source) && !earlier.work().digest().equals(work.digest());
     if ((isOtherFile || !earlier.work().type().equals(work.type())) && output.hasAny(earlier)) {
       throw new FileFailedException(
-          "Its result would replace that of %s for %s. Save this one in another folder, or delete that one."
+          "Its result would overwrite the existing %s result for %s. Save to another folder, or delete the existing result."
               .formatted(earlier.work().type(), earlier.source()));
     }
     boolean isSame = earlier.work().equals(work);
@@ -168,14 +173,14 @@ final class MapRun {
       jobs.cancel(job.id());
     }
     if (isSame) {
-      // The folder may have been moved.
+      // Update the source path, because the input folder may have been moved.
       Entry moved =
           new Entry(input.name(), source, work, job, earlier.outputs(), earlier.written());
       return moved.equals(earlier) ? earlier : journal.record(moved);
     }
     if (output.hasAny(earlier)) {
       progress.noteOnce(
-          "Some files have changed, or get other fields than before. Their new results replace"
+          "Some files have changed, or use different fields than before. Their new results replace"
               + " earlier files and folders of the same name.");
     }
     release(input.name());
@@ -193,7 +198,7 @@ final class MapRun {
       return Upload.digestOf(input.file());
     } catch (IOException failed) {
       throw new FileFailedException(
-          "It cannot be read (%s). Check its permissions.".formatted(failed));
+          "The file cannot be read (%s). Check its permissions.".formatted(failed));
     } finally {
       readers.release();
     }
@@ -223,7 +228,8 @@ final class MapRun {
   }
 
   /**
-   * Saves the result of the entry's job or a new one. Returns false if it has to be submitted anew.
+   * Waits for the entry's job, submitting one if necessary, and saves its result. Returns false if
+   * the file must be resubmitted.
    */
   private boolean collect(MapInput input, Entry entry) throws IOException, InterruptedException {
     OpenJob open =
@@ -238,7 +244,8 @@ final class MapRun {
     jobs.markOpen(id);
     JsonNode job = poller.await(id);
     if (!job.path("status").asString("").equals("SUCCEEDED")) {
-      // An earlier run may have submitted it to code that is mended now.
+      // A job from an earlier run may have failed on a bug that has since been fixed, so resubmit
+      // the file.
       if (entry.job() != null) {
         return false;
       }
@@ -250,7 +257,10 @@ final class MapRun {
     return true;
   }
 
-  /** The files of a failed job are released too, or they would stay in the quota for an hour. */
+  /**
+   * Releases an input's job, if any. Failed jobs are released too, because their files would
+   * otherwise count against the quota for an hour.
+   */
   private void release(String input) throws IOException {
     Entry entry = journal.find(input).orElse(null);
     if (entry != null && entry.job() != null && entry.job().id() != null) {

@@ -13,10 +13,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What all jobs of a {@code map} have in common.
+ * The parameters shared by all jobs of one {@code map} command.
  *
- * @param digests the digests of the files that the fields name
- * @param arguments the fields with those digests, which tell whether an earlier result is still
+ * @param digests the digests of the files referenced by the fields
+ * @param arguments the fields plus those digests, used to decide whether an earlier result is still
  *     valid
  */
 record MapTemplate(
@@ -25,25 +25,28 @@ record MapTemplate(
     List<String> options,
     Map<Path, Digest> digests,
     List<String> arguments) {
-  /** Reads the shared files, or throws an {@link IllegalArgumentException} that says what to do. */
+  /**
+   * Validates the arguments and hashes the shared files. Throws an {@link IllegalArgumentException}
+   * with a user-facing message if the arguments are invalid.
+   */
   static MapTemplate of(WorkType type, List<String> fields, List<String> options, Terminal terminal)
       throws IOException {
     List<String> shared = fields.stream().filter(it -> !getsInput(it)).toList();
     if (!fields.isEmpty() && shared.equals(fields)) {
       throw new IllegalArgumentException(
-          "With further fields, name the one that gets each file, as in: video=@{} "
+          "With extra fields, name the field that receives each file, as in: video=@{} "
               + fields.getFirst());
     }
     if (options.stream().anyMatch(it -> it.startsWith("uniqueKey="))) {
       throw new IllegalArgumentException(
-          "With a uniqueKey, all files would share one job. Leave it out.");
+          "With a uniqueKey, all files would share one job. Omit this option.");
     }
     if (options.stream().anyMatch(it -> it.matches("(?i)delivery=at.most.once"))) {
       throw new IllegalArgumentException(
-          "This command may submit a file again, so it cannot promise AT_MOST_ONCE. Use grapevine"
+          "This command may submit a file again, so it cannot guarantee AT_MOST_ONCE. Use grapevine"
               + " submit for such jobs.");
     }
-    Optional<String> mistake = Upload.mistakeIn(shared, terminal);
+    Optional<String> mistake = Upload.findUsageError(shared, terminal);
     if (mistake.isPresent()) {
       throw new IllegalArgumentException(mistake.get());
     }
@@ -61,7 +64,7 @@ record MapTemplate(
     return field.matches("[^=]+=@\\{}");
   }
 
-  /** The fields for one file, in the words that {@code submit} takes. */
+  /** Returns the fields for one input file, in the argument syntax of {@code submit}. */
   List<String> fieldsFor(Path file) {
     return fields.stream()
         .map(it -> getsInput(it) ? it.replace("{}", file.toString()) : it)

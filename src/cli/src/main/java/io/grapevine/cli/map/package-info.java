@@ -1,5 +1,5 @@
 /**
- * The command {@code map}, which runs one job for each file of a folder and saves the results.
+ * The {@code map} command, which runs one job for each file in a folder and saves the results.
  * Start reading at {@code MapRun}.
  */
 @NullMarked

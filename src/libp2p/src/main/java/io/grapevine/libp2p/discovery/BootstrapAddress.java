@@ -9,18 +9,19 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One configured address. A literal address is one candidate. A name means all peers at the
- * addresses that it resolves to (a headless service), or the one peer at the end of the address.
+ * A configured bootstrap address. A literal IP address yields one candidate. A DNS name yields a
+ * candidate for each address that it resolves to (as with a headless service), or a single
+ * candidate if the multiaddr ends in a peer id.
  *
- * <p>{@code /dnsaddr/NAME} means the addresses in the TXT records of {@code _dnsaddr.NAME} (libp2p
- * specification "addressing", DNSADDR). A record may refer to another name. If the address ends in
- * a peer id, only records with that peer count.
+ * <p>{@code /dnsaddr/NAME} expands to the addresses in the TXT records of {@code _dnsaddr.NAME}
+ * (libp2p specification "addressing", DNSADDR). A record may refer to another name. If the address
+ * ends in a peer id, only records with that peer id are used.
  */
 record BootstrapAddress(Multiaddr address) {
-  /** Most addresses of one name that are used. */
+  /** Maximum number of addresses used per DNS name. */
   static final int MAX_RESOLVED = 256;
 
-  /** Most names whose TXT records are read for one address. */
+  /** Maximum number of TXT lookups for one {@code /dnsaddr} address. */
   private static final int MAX_LOOKUPS = 8;
 
   private static final int MAX_TEXT = 1024;
@@ -29,7 +30,7 @@ record BootstrapAddress(Multiaddr address) {
     return address.components().getFirst().protocol() == MultiaddrProtocol.DNSADDR;
   }
 
-  /** The candidates behind this address at this moment; queries the resolver for a name. */
+  /** Returns the current candidates for this address, querying the resolver if it is a DNS name. */
   List<DialCandidate> candidates(DnsResolver resolver) throws UnknownHostException {
     if (address.ip().isPresent()) {
       return List.of(DialCandidate.ofAddress(address, Source.BOOTSTRAP));
@@ -52,7 +53,7 @@ record BootstrapAddress(Multiaddr address) {
         .toList();
   }
 
-  /** The addresses in TXT records that can be dialled. */
+  /** Returns the dialable addresses in the TXT records, following references to other names. */
   List<Multiaddr> resolveTexts(DnsResolver resolver) throws UnknownHostException {
     List<Multiaddr> found = new ArrayList<>();
     List<Multiaddr> names = new ArrayList<>(List.of(address));

@@ -11,8 +11,8 @@ import java.util.Set;
  *
  * @param addresses the addresses at which the peer may be reachable, without a peer id
  * @param topics the topics that the peer has announced as its subscriptions
- * @param sequence the sequence number of the announced peer record, which grows with each restart,
- *     or 0 if there is no record
+ * @param sequence the sequence number of the announced peer record, which increases with each
+ *     restart, or 0 if there is no record
  */
 record DialCandidate(
     Target target, List<Multiaddr> addresses, Source source, Set<String> topics, long sequence) {
@@ -25,7 +25,7 @@ record DialCandidate(
     return new DialCandidate(new Target.ToPeer(peer), addresses, source, Set.of(), 0);
   }
 
-  /** The candidate at an address, with or without a peer id at its end. */
+  /** Creates a candidate from an address, which may or may not end in a peer id. */
   static DialCandidate ofAddress(Multiaddr address, Source source) {
     Multiaddr place = address.withoutPeer();
     Target target =

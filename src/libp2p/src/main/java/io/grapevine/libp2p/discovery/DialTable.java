@@ -24,76 +24,87 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which candidates to dial and when. It has no clock, thread or socket. For one caller at a
- * time.
+ * Decides which candidates to dial and when. It uses no clock, thread or socket, and is not
+ * thread-safe.
  *
  * <p>Configured addresses are always dialled. Announced peers are dialled while a wanted topic has
- * too few subscribers, and all others while the host has too few peers. So a large network does not
- * become a full mesh. The choice is random, so that a thousand peers do not dial the same twenty.
+ * too few subscribers, and all other candidates while the host has too few peers. This keeps a
+ * large network from becoming a full mesh. Candidates are chosen at random, so that a thousand
+ * peers do not all dial the same twenty.
  *
- * <p>Each {@link Source} has its own entries and limits. So a flood from one source displaces no
- * other, and an address never gains the trust of another source.
+ * <p>Each {@link Source} has its own entries and limits, so a flood from one source cannot displace
+ * the candidates of another, and an address never inherits the trust of another source.
  */
 final class DialTable {
-  /** Connected peers from which on names, the local network and former peers lead to no dial. */
+  /**
+   * Target number of connected peers. Once it is reached, candidates from the address book, DNS,
+   * mDNS and the peer store are no longer dialled.
+   */
   static final int PEERS_WANTED = 20;
 
   /**
-   * Connected peers of each wanted topic, and in all, from which on no announced peer is dialled.
+   * Target number of connected subscribers per wanted topic, and of connected peers overall.
+   * Announced peers are dialled until it is reached.
    */
   static final int SUBSCRIBERS_WANTED = 6;
 
   /**
-   * Subscribers of a topic that this host has dialled itself. All others may belong to one
-   * attacker. Gossip has D_out for the same reason.
+   * Minimum number of a topic's subscribers on outbound connections, because all inbound
+   * connections could come from a single attacker. GossipSub has D_out for the same reason.
    */
   static final int MIN_OUTBOUND = 2;
 
-  /** Dials of one source at a time. */
+  /** Maximum number of concurrent dials per source. */
   static final int MAX_DIALS = 8;
 
-  /** Candidates of one source. */
+  /** Maximum number of candidates per source. */
   static final int MAX_CANDIDATES = 4_096;
 
-  /** Most addresses kept of one candidate; the latest ones win. */
+  /** Maximum number of addresses kept per candidate. The most recent ones are retained. */
   static final int MAX_ADDRESSES = 8;
 
-  /** Pause after a dial that reached a peer of another network. */
-  static final Duration FOREIGN_PAUSE = Duration.ofMinutes(10);
+  /** Backoff after a dial that reached a peer of another network. */
+  static final Duration FOREIGN_BACKOFF = Duration.ofMinutes(10);
 
   /** How long the peer that answered at an address is assumed to be still there. */
   static final Duration ANSWER_TRUST = Duration.ofMinutes(5);
 
-  /** A connection that ends sooner counts as a failure, so that flapping slows down. */
+  /**
+   * Minimum lifetime of a stable connection. A connection that closes sooner counts as a failure,
+   * so that the backoff also applies to flapping peers.
+   */
   static final Duration STABLE_AFTER = Duration.ofSeconds(30);
 
-  /** Shortest time between two new peer records that clear the failures. */
+  /** Minimum interval at which a newer peer record may reset a candidate's failure count. */
   private static final Duration CLEARED_EVERY = Duration.ofMinutes(1);
 
-  /** One announced peer is dialled each second on average, and this many at once after a pause. */
+  /** Burst size of the rate limit for dialling announced peers, which is one dial per second. */
   private static final int ANNOUNCED_BURST = 15;
 
   private final PeerId self;
   private final int maxPeers;
   private final RandomGenerator random;
 
-  /** Within a source, the entry with the oldest offer comes first. */
+  /** The candidates by source, ordered from least to most recently offered. */
   private final Map<Source, SequencedMap<Target, Entry>> entries = new EnumMap<>(Source.class);
 
   private final Set<Entry> running = new LinkedHashSet<>();
   private Instant announcedDueAt = Instant.MIN;
 
   /**
-   * The connections of the host at one moment.
+   * A snapshot of the host's connections.
    *
    * @param peers all connected peers, each mapped to whether this host dialled one of its
    *     connections
-   * @param places addresses that need no dial, because it is known which peer listens there: the
-   *     host itself, or a connected peer that states the address and connects from its IP address
+   * @param knownAddresses addresses that need not be dialled, because they belong either to this
+   *     host or to a connected peer that advertises the address and is connected from the same IP
+   *     address
    * @param subscribers the subscribers of each wanted topic
    */
   record Connected(
-      Map<PeerId, Boolean> peers, Set<Multiaddr> places, Map<String, Set<PeerId>> subscribers) {}
+      Map<PeerId, Boolean> peers,
+      Set<Multiaddr> knownAddresses,
+      Map<String, Set<PeerId>> subscribers) {}
 
   private final class Entry {
     private DialCandidate candidate;
@@ -109,7 +120,7 @@ final class DialTable {
       this.candidate = candidate;
     }
 
-    /** Updates the addresses; true if a new peer record has ended the pause. */
+    /** Updates the addresses. Returns true if a newer peer record has reset the backoff. */
     boolean renew(DialCandidate next, Instant now) {
       offeredAt = now;
       boolean isNewer = next.sequence() > candidate.sequence();
@@ -129,14 +140,14 @@ final class DialTable {
       return true;
     }
 
-    /** Starts a pause if the connection has ended. */
+    /** Tracks the connection state, and starts a backoff if the connection has closed. */
     void observe(Connected connected, Instant now) {
       if (isConnected(connected, now)) {
         connectedAt = connectedAt == null ? now : connectedAt;
       } else if (connectedAt != null) {
         failures = now.isBefore(connectedAt.plus(STABLE_AFTER)) ? failures + 1 : 0;
         connectedAt = null;
-        pause(now);
+        backOff(now);
       }
     }
 
@@ -145,16 +156,19 @@ final class DialTable {
       return switch (candidate.target()) {
         case Target.ToPeer(PeerId peer) -> connected.peers().containsKey(peer);
         case Target.ToAddress(Multiaddr address) ->
-            connected.places().contains(address)
+            connected.knownAddresses().contains(address)
                 || (answered != null
                     && now.isBefore(answeredAt.plus(ANSWER_TRUST))
                     && (self.equals(answered) || connected.peers().containsKey(answered)));
       };
     }
 
-    /** The pause is random, so that peers that lost the same network do not return in step. */
-    void pause(Instant now) {
-      long longest = candidate.source().pause(failures).toMillis();
+    /**
+     * Starts a backoff with jitter, so that peers that lost the same network do not all redial at
+     * the same moment.
+     */
+    void backOff(Instant now) {
+      long longest = candidate.source().maxBackoff(failures).toMillis();
       dueAt = now.plusMillis(random.nextLong(longest / 2, longest + 1));
     }
 
@@ -164,7 +178,7 @@ final class DialTable {
 
     boolean isStale(Instant now) {
       return candidate.source() != Source.BOOTSTRAP
-          && !now.isBefore(offeredAt.plus(candidate.source().life()))
+          && !now.isBefore(offeredAt.plus(candidate.source().ttl()))
           && !running.contains(this);
     }
   }
@@ -180,9 +194,9 @@ final class DialTable {
   }
 
   /**
-   * Adds or refreshes a candidate. A full source loses its oldest idle one.
+   * Adds or refreshes a candidate. If its source is full, the oldest idle candidate is evicted.
    *
-   * @return whether this may lead to a dial
+   * @return whether the change may make a dial necessary
    */
   boolean offer(DialCandidate candidate, Instant now) {
     boolean isSelf = candidate.target().equals(new Target.ToPeer(self));
@@ -190,7 +204,8 @@ final class DialTable {
       return false;
     }
     if (isSelf) {
-      // Perhaps another process with a copy of this host's key, which the handshake detects.
+      // This may be another process with a copy of this host's key. Dial it by address, so that the
+      // handshake can detect the duplicate.
       for (Multiaddr address : candidate.addresses()) {
         offer(candidate.at(new Target.ToAddress(address), List.of(address)), now);
       }
@@ -209,7 +224,10 @@ final class DialTable {
     return entry.renew(candidate, now) || known == null;
   }
 
-  /** The candidates to dial now. Each counts as running until its result is recorded. */
+  /**
+   * Returns the candidates to dial now. Each dial counts as in progress until its result is
+   * recorded.
+   */
   List<DialCandidate> due(Connected connected, Instant now) {
     List<DialCandidate> dials = new ArrayList<>();
     for (Source source : Source.values()) {
@@ -227,7 +245,7 @@ final class DialTable {
     return dials;
   }
 
-  /** Records that a peer answered, perhaps this host itself. */
+  /** Records a successful dial. The peer that answered may be this host itself. */
   void succeeded(DialCandidate candidate, PeerId answered, Instant now) {
     Entry entry = ended(candidate);
     entry.answered = answered;
@@ -235,7 +253,7 @@ final class DialTable {
     entry.connectedAt = now;
   }
 
-  /** Ends all pauses. A connection that has just ended does not count as a failure. */
+  /** Resets all backoffs. A connection that has just closed does not count as a failure. */
   void resume() {
     for (SequencedMap<Target, Entry> ofSource : entries.values()) {
       for (Entry entry : ofSource.values()) {
@@ -250,21 +268,25 @@ final class DialTable {
   void failed(DialCandidate candidate, Instant now) {
     Entry entry = ended(candidate);
     entry.failures++;
-    entry.pause(now);
+    entry.backOff(now);
   }
 
   /**
-   * Records that a peer of another network answered. It may become a member one day; a configured
-   * or announced one probably joins at this moment.
+   * Records that the dial reached a peer of another network. A configured or announced peer is
+   * probably still joining this network, so it gets the normal backoff. Other peers are retried
+   * much later.
    */
   void foreign(DialCandidate candidate, Instant now) {
     switch (candidate.source()) {
       case BOOTSTRAP, ADDRESS_BOOK, DNS, ANNOUNCED -> failed(candidate, now);
-      case MDNS, KNOWN -> ended(candidate).dueAt = now.plus(FOREIGN_PAUSE);
+      case MDNS, KNOWN -> ended(candidate).dueAt = now.plus(FOREIGN_BACKOFF);
     }
   }
 
-  /** When the next pause ends. A candidate that is due and was not dialled waits for an event. */
+  /**
+   * Returns when the next backoff expires. Candidates that are already due but were not dialled are
+   * reconsidered at the next event.
+   */
   Optional<Instant> nextDue(Instant now) {
     List<Instant> ends = new ArrayList<>(List.of(announcedDueAt));
     entries.values().forEach(some -> some.values().forEach(entry -> ends.add(entry.dueAt)));
@@ -282,7 +304,10 @@ final class DialTable {
     return isWanted ? draw(source, _ -> true, now) : Optional.empty();
   }
 
-  /** A subscriber of the scarcest topic, else any peer if the host has very few. */
+  /**
+   * Picks a subscriber of the topic with the fewest subscribers, or any announced peer if the host
+   * has very few peers.
+   */
   private Optional<Entry> nextAnnounced(Connected connected, Instant now) {
     Optional<Entry> next = Optional.empty();
     for (String topic : scarceTopics(connected)) {
@@ -293,20 +318,22 @@ final class DialTable {
       next = draw(Source.ANNOUNCED, _ -> true, now);
     }
     if (next.isPresent()) {
-      Instant rested = now.minusSeconds(ANNOUNCED_BURST - 1);
-      announcedDueAt = (rested.isAfter(announcedDueAt) ? rested : announcedDueAt).plusSeconds(1);
+      Instant burstStart = now.minusSeconds(ANNOUNCED_BURST - 1);
+      announcedDueAt =
+          (burstStart.isAfter(announcedDueAt) ? burstStart : announcedDueAt).plusSeconds(1);
     }
     return next;
   }
 
-  /** Wanted topics with too few connected subscribers, the scarcest first. */
+  /** Returns the wanted topics that have too few connected subscribers, fewest first. */
   private List<String> scarceTopics(Connected connected) {
     Map<String, Long> scarce = new TreeMap<>();
     connected
         .subscribers()
         .forEach(
             (topic, subscribers) -> {
-              // The subscriptions of a new peer arrive a moment after its connection.
+              // Also count peers that have announced the topic, because a new peer's subscriptions
+              // arrive shortly after it connects.
               List<PeerId> peers =
                   connected.peers().keySet().stream()
                       .filter(peer -> subscribers.contains(peer) || hasAnnounced(peer, topic))
@@ -328,12 +355,15 @@ final class DialTable {
     return entry != null && entry.candidate.topics().contains(topic);
   }
 
-  /** Draws a destination first, so that each has the same chance, however many peers claim it. */
+  /**
+   * Picks a random candidate. The destination IP address is chosen first, so that an attacker gains
+   * nothing by announcing many peers at one address.
+   */
   private Optional<Entry> draw(Source source, Predicate<DialCandidate> wanted, Instant now) {
-    // Several sources may offer the same peer: one dial of an address is enough.
+    // Several sources may offer the same peer, so skip addresses that are already being dialled.
     Set<Multiaddr> dialled = new HashSet<>();
     running.forEach(entry -> dialled.addAll(entry.candidate.addresses()));
-    // Many peers are behind one relay.
+    // A relay address is shared by many peers, so it does not indicate a duplicate dial.
     dialled.removeIf(address -> address.relay().isPresent());
     Map<Optional<SourceAddress>, List<Entry>> destinations = new LinkedHashMap<>();
     for (Entry entry : entries(source).values()) {

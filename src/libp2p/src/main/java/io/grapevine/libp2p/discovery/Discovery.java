@@ -39,35 +39,37 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Keeps a host connected until it is closed: one thread dials, one resolves names, one follows the
- * local network. Failures are expected and repeated with back-off; only the first one in a row is
- * logged.
+ * Keeps a host connected to other peers. One thread dials, one resolves DNS names, and one keeps
+ * mDNS running on the current network interfaces. Failed dials are expected and are retried with
+ * backoff; only the first of consecutive failures is logged.
  */
 public final class Discovery implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Discovery.class);
   private static final Duration LINKS_INTERVAL = Duration.ofMinutes(1);
   private static final Duration CLOSE_WAIT = Duration.ofSeconds(3);
 
-  /** Longest pause between two evaluations of the table after a change. */
-  private static final Duration MAX_TURN = Duration.ofSeconds(5);
+  /** Maximum interval between two evaluations of the dial table after a change. */
+  private static final Duration MAX_INTERVAL = Duration.ofSeconds(5);
 
-  /** That pause doubles up to this one while nothing changes. */
-  private static final Duration TURN_IDLE = Duration.ofSeconds(40);
+  /** Upper bound of the evaluation interval, which doubles while nothing changes. */
+  private static final Duration IDLE_INTERVAL = Duration.ofSeconds(40);
 
-  /** Shortest pause, so that many candidates cannot keep a core busy. */
-  private static final Duration MIN_TURN = Duration.ofMillis(100);
+  /** Minimum interval between evaluations, so that a flood of candidates cannot saturate a core. */
+  private static final Duration MIN_INTERVAL = Duration.ofMillis(100);
 
   private static final Duration DIAL_LIMIT = Duration.ofSeconds(10);
   private static final Duration RESOLVE_INTERVAL = Duration.ofSeconds(30);
   private static final Duration RESOLVE_INTERVAL_ALONE = Duration.ofSeconds(3);
 
-  /** Time for which the host can open streams at an announced address. */
+  /** How long an announced address stays in the peer store. */
   private static final Duration ADDRESS_LIFE = Duration.ofMinutes(10);
 
   private static final Duration RECENT_TOPIC_LIFE = Duration.ofMinutes(2);
   private static final int MAX_RECENT_TOPICS = 64;
 
-  /** Most former peers that are candidates; the most recently updated come first. */
+  /**
+   * Maximum number of previously connected peers used as candidates, most recently updated first.
+   */
   private static final int MAX_KNOWN = 128;
 
   private static final String PROTECTED_AS = "bootstrap";
@@ -79,7 +81,10 @@ public final class Discovery implements AutoCloseable {
   private final Set<String> topics = ConcurrentHashMap.newKeySet();
   private final Map<String, Instant> recentTopics = new ConcurrentHashMap<>();
 
-  /** JmDNS is optional, and a method reference would load it even if this is empty. */
+  /**
+   * JmDNS is an optional dependency. Do not use method references on this field, because they would
+   * load it even if mDNS is disabled.
+   */
   private final Optional<Mdns> mdns;
 
   private final CountDownLatch closed = new CountDownLatch(1);
@@ -88,22 +93,22 @@ public final class Discovery implements AutoCloseable {
   /** The configured addresses whose latest dial failed. */
   private final Set<Target> unreached = ConcurrentHashMap.newKeySet();
 
-  /** Has a permit after a change that may lead to a dial. */
+  /** Released to wake the dial loop after a change that may require a dial. */
   private final Semaphore changes = new Semaphore(0);
 
   private final Semaphore linksChanged = new Semaphore(0);
   private volatile Consumer<Boolean> observer = _ -> {};
   private volatile Supplier<List<Multiaddr>> addressBook = List::of;
 
-  // All below is guarded by this.
+  // The fields below are guarded by this.
   private final DialTable table;
   private final SequencedSet<PeerId> protectedPeers = new LinkedHashSet<>();
   private boolean loggedForeign;
 
   /**
-   * Collects candidates, and dials none before {@link #start}.
+   * Creates an instance that collects candidates but does not dial until {@link #start} is called.
    *
-   * @param host a started host; the caller closes it after this
+   * @param host a started host; the caller must close it after closing this instance
    * @param subscribers a function that returns the connected subscribers of a topic
    */
   public Discovery(Host host, Function<String, Set<PeerId>> subscribers, DiscoveryConfig config) {
@@ -120,10 +125,9 @@ public final class Discovery implements AutoCloseable {
   }
 
   /**
-   * Begins to dial.
+   * Starts dialling.
    *
-   * @param dialled a callback that is notified of each dial, with true if it has reached a peer;
-   *     must not block
+   * @param dialled a callback that is told whether each dial succeeded; must not block
    */
   public void start(Consumer<Boolean> dialled) {
     observer = dialled;
@@ -141,17 +145,18 @@ public final class Discovery implements AutoCloseable {
         });
     Thread.ofVirtual().name("discovery-dial").start(this::dialLoop);
     if (!config.bootstrap().isEmpty()) {
-      // A look-up blocks in native code, which would occupy the carrier of a virtual thread.
+      // Use a platform thread, because a DNS lookup blocks in native code and would pin the carrier
+      // of a virtual thread.
       Thread.ofPlatform().daemon().name("discovery-names").start(this::resolveLoop);
     }
     mdns.ifPresent(_ -> Thread.ofVirtual().name("discovery-links").start(this::linkLoop));
   }
 
   /**
-   * Adds a peer that announced itself. Addresses outside of the {@link AddressScope} are ignored.
+   * Adds a peer that announced itself. Addresses outside the {@link AddressScope} are ignored.
    *
-   * @param signed a record whose signature was checked
-   * @param subscribed the topics of that peer
+   * @param signed the peer's record, with its signature already verified
+   * @param subscribed the topics that the peer subscribes to
    */
   public void announced(PeerRecord signed, Set<String> subscribed) {
     List<Multiaddr> addresses = AddressScope.of(host.addresses()).admitted(signed.addresses());
@@ -165,7 +170,7 @@ public final class Discovery implements AutoCloseable {
     offer(DialCandidate.announced(admitted, subscribed));
   }
 
-  /** Adds a peer that a trusted source has named. It is forgotten if it stays unreachable. */
+  /** Adds a peer that a trusted source has reported. It is forgotten if it stays unreachable. */
   public void introduce(PeerId peer, List<Multiaddr> addresses) {
     List<Multiaddr> elsewhere = new ArrayList<>(addresses);
     elsewhere.removeAll(host.addresses());
@@ -173,25 +178,28 @@ public final class Discovery implements AutoCloseable {
   }
 
   /**
-   * Dials the peers of the application's own address book while the host has few peers. The host
-   * itself forgets a peer's addresses soon after their last connection. The entries are trusted, so
-   * they may lie outside of the {@link AddressScope}.
+   * Dials the peers in the application's address book while the host has few peers. The host itself
+   * forgets a peer's addresses soon after the last connection to it closes. The entries are
+   * trusted, so they may be outside the {@link AddressScope}.
    *
-   * @param addresses a function that returns the current entries, each with a peer id at its end;
-   *     must not block
+   * @param addresses a function that returns the current entries, each ending in a peer id; must
+   *     not block
    */
   public void useAddressBook(Supplier<List<Multiaddr>> addresses) {
     addressBook = addresses;
     changes.release();
   }
 
-  /** Keeps connections with some subscribers of a topic from now on. */
+  /** Starts maintaining connections to some of the topic's subscribers. */
   public void want(String topic) {
     topics.add(topic);
     changes.release();
   }
 
-  /** Like {@link #want}, for two minutes. Ignored while 64 other topics are wanted in this way. */
+  /**
+   * Like {@link #want}, but expires after two minutes. Ignored if 64 other topics are already
+   * wanted temporarily.
+   */
   public void wantBriefly(String topic) {
     boolean fits = recentTopics.size() < MAX_RECENT_TOPICS || recentTopics.containsKey(topic);
     if (fits && recentTopics.put(topic, clock.instant()) == null) {
@@ -199,7 +207,7 @@ public final class Discovery implements AutoCloseable {
     }
   }
 
-  /** Stops discovery; connections stay. Waits some seconds at most. */
+  /** Stops discovery and leaves existing connections open. Blocks for a few seconds at most. */
   @Override
   public void close() {
     closed.countDown();
@@ -224,8 +232,8 @@ public final class Discovery implements AutoCloseable {
     }
   }
 
-  /** Waits for a pause; false if discovery was closed meanwhile. */
-  private boolean pause(Duration time) {
+  /** Sleeps for the given time. Returns false if discovery was closed in the meantime. */
+  private boolean sleep(Duration time) {
     try {
       return !closed.await(time.toMillis(), TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
@@ -234,7 +242,7 @@ public final class Discovery implements AutoCloseable {
     }
   }
 
-  /** This machine is in another network, where each candidate deserves a dial at once. */
+  /** Resets all backoffs after a network change, because unreachable peers may be reachable now. */
   private synchronized void resume() {
     table.resume();
     changes.release();
@@ -252,7 +260,7 @@ public final class Discovery implements AutoCloseable {
         Thread.currentThread().interrupt();
       }
       linksChanged.drainPermits();
-    } while (pause(MIN_TURN));
+    } while (sleep(MIN_INTERVAL));
   }
 
   /** Resolves the configured addresses repeatedly, more often while no peer is connected. */
@@ -268,13 +276,11 @@ public final class Discovery implements AutoCloseable {
         } catch (IOException e) {
           if (failing.add(address)) {
             LOG.warn(
-                "The bootstrap address {} does not resolve: {}. It is tried again.",
-                address,
-                e.toString());
+                "The bootstrap address {} does not resolve: {}. Retrying.", address, e.toString());
           }
         }
       }
-    } while (pause(host.connectedPeers().isEmpty() ? RESOLVE_INTERVAL_ALONE : RESOLVE_INTERVAL));
+    } while (sleep(host.connectedPeers().isEmpty() ? RESOLVE_INTERVAL_ALONE : RESOLVE_INTERVAL));
   }
 
   private synchronized void offer(DialCandidate candidate) {
@@ -284,20 +290,24 @@ public final class Discovery implements AutoCloseable {
   }
 
   private void dialLoop() {
-    long longest = MAX_TURN.toNanos();
+    long longest = MAX_INTERVAL.toNanos();
     try {
       do {
         changes.drainPermits();
         long nanos = Math.min(dialDue(wantedTopics()).toNanos(), longest);
         boolean hasChanged = changes.tryAcquire(nanos, TimeUnit.NANOSECONDS);
-        longest = hasChanged ? MAX_TURN.toNanos() : Math.min(2 * longest, TURN_IDLE.toNanos());
-      } while (pause(MIN_TURN));
+        longest =
+            hasChanged ? MAX_INTERVAL.toNanos() : Math.min(2 * longest, IDLE_INTERVAL.toNanos());
+      } while (sleep(MIN_INTERVAL));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  /** The wanted topics with their subscribers; none while gossip does not answer. */
+  /**
+   * Returns the wanted topics with their subscribers. Topics are omitted if the gossip router does
+   * not respond.
+   */
   private Map<String, Set<PeerId>> wantedTopics() {
     recentTopics.values().removeIf(clock.instant().minus(RECENT_TOPIC_LIFE)::isAfter);
     Map<String, Set<PeerId>> wanted = new TreeMap<>();
@@ -305,7 +315,7 @@ public final class Discovery implements AutoCloseable {
       topics.forEach(topic -> wanted.computeIfAbsent(topic, subscribers));
       recentTopics.keySet().forEach(topic -> wanted.computeIfAbsent(topic, subscribers));
     } catch (IllegalStateException busy) {
-      LOG.debug("The subscribers of a topic cannot be listed", busy);
+      LOG.debug("Cannot list the subscribers of a topic", busy);
     }
     return wanted;
   }
@@ -320,24 +330,27 @@ public final class Discovery implements AutoCloseable {
     if (closed.getCount() > 0) {
       table.due(connected, now).forEach(this::startDial);
     }
-    return table.nextDue(now).map(now::until).orElse(TURN_IDLE);
+    return table.nextDue(now).map(now::until).orElse(IDLE_INTERVAL);
   }
 
   DialTable.Connected connected(Map<String, Set<PeerId>> wanted) {
     Map<PeerId, Boolean> peers = new HashMap<>();
-    Set<Multiaddr> places = new HashSet<>(host.addresses());
+    Set<Multiaddr> knownAddresses = new HashSet<>(host.addresses());
     for (ConnectionSnapshot connection : host.connections()) {
       peers.merge(connection.peer(), connection.outbound(), Boolean::logicalOr);
       Optional<InetAddress> from =
           connection.address().ip().filter(_ -> connection.path() != ConnectionPath.RELAYED);
       host.peerStore().addresses(connection.peer()).stream()
           .filter(claimed -> from.isPresent() && claimed.ip().equals(from))
-          .forEach(places::add);
+          .forEach(knownAddresses::add);
     }
-    return new DialTable.Connected(peers, places, wanted);
+    return new DialTable.Connected(peers, knownAddresses, wanted);
   }
 
-  /** Offers the peers that were identified once and are not connected now. */
+  /**
+   * Adds candidates from the address book, and previously identified peers that are not connected
+   * now.
+   */
   private void offerKnown(Instant now) {
     addressBook
         .get()
@@ -349,7 +362,8 @@ public final class Discovery implements AutoCloseable {
     for (PeerId peer : store.peers().reversed()) {
       if (offered < MAX_KNOWN && !store.protocols(peer).isEmpty() && !host.isConnected(peer)) {
         List<Multiaddr> addresses = new ArrayList<>(store.addresses(peer));
-        // A peer in a container states a loopback address, at which this host would answer.
+        // Skip this host's own addresses. A peer in a container may advertise a loopback address
+        // that, when dialled from here, reaches this host.
         addresses.removeAll(host.addresses());
         table.offer(DialCandidate.ofPeer(peer, addresses, Source.KNOWN), now);
         offered += addresses.isEmpty() ? 0 : 1;
@@ -369,7 +383,7 @@ public final class Discovery implements AutoCloseable {
     } catch (IOException e) {
       failed(candidate, e);
     } catch (RuntimeException e) {
-      LOG.error("The dial of {} failed unexpectedly", candidate.addresses(), e);
+      LOG.error("Dialling {} failed unexpectedly", candidate.addresses(), e);
       failed(candidate, e);
     } finally {
       dials.remove(Thread.currentThread());
@@ -381,7 +395,8 @@ public final class Discovery implements AutoCloseable {
   private PeerId connect(DialCandidate candidate) throws IOException {
     if (candidate.target() instanceof Target.ToPeer(PeerId peer)) {
       switch (candidate.source()) {
-        // A peer that announces an address on the local network could connect there itself.
+        // mDNS addresses count as trusted: a peer on the local network could connect to them
+        // itself, so it gains nothing by making this host dial them.
         case BOOTSTRAP, ADDRESS_BOOK, DNS, MDNS ->
             host.connect(peer, candidate.addresses(), DIAL_LIMIT);
         case KNOWN, ANNOUNCED -> host.connectStated(peer, candidate.addresses(), DIAL_LIMIT);
@@ -415,8 +430,9 @@ public final class Discovery implements AutoCloseable {
   private synchronized void failed(DialCandidate candidate, Exception cause) {
     observer.accept(false);
 
-    boolean isNews = candidate.source() == Source.BOOTSTRAP && unreached.add(candidate.target());
-    // An announcement may lie about its address, so that is no reason for a warning.
+    boolean isFirstFailure =
+        candidate.source() == Source.BOOTSTRAP && unreached.add(candidate.target());
+    // Do not warn about an announced peer, because its announcement may contain a false address.
     if (candidate.source() != Source.ANNOUNCED
         && cause instanceof DialException refused
         && refused.reason() == DialException.Reason.FOREIGN_NETWORK) {
@@ -424,16 +440,17 @@ public final class Discovery implements AutoCloseable {
       LOG.atLevel(loggedForeign ? Level.DEBUG : Level.WARN)
           .log(
               "{} belongs to another network: {}. Give both machines the same key file, or run"
-                  + " `grapevine invite` with types or --member on one and join on the other.",
+                  + " `grapevine invite` with work types or --member on one machine, and use the"
+                  + " invitation on the other.",
               describe(candidate),
               cause.getMessage());
       loggedForeign = true;
       return;
     }
     table.failed(candidate, clock.instant());
-    LOG.atLevel(isNews ? Level.INFO : Level.DEBUG)
+    LOG.atLevel(isFirstFailure ? Level.INFO : Level.DEBUG)
         .log(
-            "{} was not reached and will be tried again: {}",
+            "{} could not be reached and will be retried: {}",
             describe(candidate),
             cause.getMessage());
   }

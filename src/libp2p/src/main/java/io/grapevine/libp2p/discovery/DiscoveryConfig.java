@@ -6,15 +6,15 @@ import java.util.List;
 /**
  * Where to look for peers.
  *
- * @param bootstrap addresses to begin with; each is plain TCP behind an IP address or a DNS name,
- *     or a /dnsaddr name, with or without the peer at its end, at most 64 of them
+ * @param bootstrap the initial addresses to dial, at most 64. Each is an IP address or DNS name
+ *     with a TCP port, or a /dnsaddr name, optionally followed by a peer id
  * @param mdns whether to announce this peer on the local network and to look for others there
  * @param maxPeers the number of connected peers at or above which only configured addresses are
  *     dialled
  */
 public record DiscoveryConfig(List<Multiaddr> bootstrap, boolean mdns, int maxPeers) {
 
-  /** Most bootstrap addresses. */
+  /** Maximum number of bootstrap addresses. */
   public static final int MAX_BOOTSTRAP = 64;
 
   /**
@@ -35,14 +35,14 @@ public record DiscoveryConfig(List<Multiaddr> bootstrap, boolean mdns, int maxPe
         BootstrapAddress.isDnsAddr(address) && address.withoutPeer().components().size() == 1;
     if (!dnsaddr && (BootstrapAddress.isDnsAddr(address) || !address.isPlainTcp())) {
       throw new IllegalArgumentException(
-          ("bootstrap address %s is neither /ip4, /ip6, /dns, /dns4 or /dns6 with /tcp behind it,"
-                  + " nor /dnsaddr with at most /p2p behind it")
+          ("bootstrap address %s must be /ip4, /ip6, /dns, /dns4 or /dns6 followed by /tcp,"
+                  + " or /dnsaddr optionally followed by /p2p")
               .formatted(address));
     }
     if (dnsaddr && ModuleLayer.boot().findModule("jdk.naming.dns").isEmpty()) {
       throw new IllegalArgumentException(
-          ("bootstrap address %s needs the module jdk.naming.dns, which this Java lacks. Use /dns4"
-                  + " or /dns6, or run the jar with a complete JDK.")
+          ("bootstrap address %s needs the module jdk.naming.dns, which this runtime lacks. Use"
+                  + " /dns4 or /dns6, or run the jar with a complete JDK.")
               .formatted(address));
     }
   }

@@ -12,6 +12,6 @@ interface DnsResolver {
 
   /** The TXT records of a name. */
   default List<String> texts(String name) throws UnknownHostException {
-    throw new UnknownHostException("no TXT records of " + name);
+    throw new UnknownHostException("no TXT records for " + name);
   }
 }

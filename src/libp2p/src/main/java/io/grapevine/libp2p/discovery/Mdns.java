@@ -23,16 +23,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Multicast DNS on every link of this machine (libp2p specification "mDNS", revision 2): announces
- * this peer under a random name as {@code _p2p._udp.local} and reports the peers that others
- * announce. A peer is reported again whenever its announcement is refreshed.
+ * Multicast DNS on all of this machine's network interfaces (libp2p specification "mDNS", revision
+ * 2): announces this peer under a random name as {@code _p2p._udp.local} and reports the peers that
+ * others announce. A peer is reported again whenever its announcement is refreshed.
  */
 final class Mdns implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Mdns.class);
 
   static final String SERVICE = "_p2p._udp.local.";
 
-  /** Most links used at a time: each costs threads. */
+  /** Maximum number of network interfaces used, since each one needs its own threads. */
   private static final int MAX_LINKS = 8;
 
   private final PeerId self;
@@ -43,15 +43,15 @@ final class Mdns implements AutoCloseable {
   private final Map<InetAddress, Responder> responders = new LinkedHashMap<>();
 
   /**
-   * What runs on a link.
+   * The JmDNS instance of one network interface.
    *
    * @param own the addresses that it announces
    */
   private record Responder(JmDNS service, List<Multiaddr> own) {}
 
   /**
-   * @param links addresses of this machine, one for each link to use
-   * @param found a callback that receives each announced peer, on threads of this class
+   * @param links one local address for each network interface to use
+   * @param found a callback that receives each announced peer, on one of this class's threads
    */
   Mdns(
       PeerId self,
@@ -66,12 +66,15 @@ final class Mdns implements AutoCloseable {
     this.name = randomName(random);
   }
 
-  /** Not the peer id: a future one may be too long for a DNS label. */
+  /**
+   * Generates a random instance name. The peer id is not used, because future id formats may be too
+   * long for a DNS label.
+   */
   static String randomName(RandomGenerator random) {
     return "%016x%016x".formatted(random.nextLong(), random.nextLong());
   }
 
-  /** One IPv4 address of each interface on which other machines may be found. */
+  /** Returns one IPv4 address for each interface on which other machines can be discovered. */
   static Set<InetAddress> multicastLinks() {
     Set<InetAddress> addresses = new LinkedHashSet<>();
     try {
@@ -93,11 +96,14 @@ final class Mdns implements AutoCloseable {
           && !link.isLoopback()
           && !link.isPointToPoint();
     } catch (SocketException e) {
-      return false; // The interface disappeared meanwhile.
+      return false; // The interface disappeared in the meantime.
     }
   }
 
-  /** Follows changes of the network interfaces and own addresses; may block for seconds. */
+  /**
+   * Starts and stops responders to match the current interfaces and listen addresses. May block for
+   * seconds.
+   */
   synchronized void refresh() {
     Set<InetAddress> wanted = links.get();
     Map.copyOf(responders)
@@ -114,7 +120,7 @@ final class Mdns implements AutoCloseable {
     }
   }
 
-  /** Says goodbye to the network; may block for seconds. */
+  /** Stops all responders, which send mDNS goodbye packets. May block for seconds. */
   @Override
   public synchronized void close() {
     List.copyOf(responders.keySet()).forEach(this::stop);
@@ -138,7 +144,7 @@ final class Mdns implements AutoCloseable {
       LOG.debug("mDNS on {} announces {}", link.getHostAddress(), own);
     } catch (IOException | IllegalArgumentException e) {
       LOG.warn(
-          "Multicast DNS failed on {}. Peers on that network are not found: {}",
+          "Multicast DNS failed on {}. Peers on that network will not be discovered: {}",
           link.getHostAddress(),
           e.toString());
     }
@@ -150,7 +156,7 @@ final class Mdns implements AutoCloseable {
       try {
         responder.service().close();
       } catch (IOException e) {
-        LOG.debug("mDNS on {} did not end well", link.getHostAddress(), e);
+        LOG.debug("mDNS on {} did not shut down cleanly", link.getHostAddress(), e);
       }
     }
   }
@@ -165,14 +171,16 @@ final class Mdns implements AutoCloseable {
 
     @Override
     public void serviceAdded(ServiceEvent event) {
-      // Only the name is sure to be there; the record may come later, through serviceResolved.
+      // Only the name is guaranteed at this point. The TXT record may arrive later, in
+      // serviceResolved.
       event.getDNS().requestServiceInfo(event.getType(), event.getName());
       report(event);
     }
 
     @Override
     public void serviceRemoved(ServiceEvent event) {
-      // A goodbye can be forged; whether a peer is gone shows on its connection.
+      // Ignored, because a goodbye packet can be forged. The connection shows whether a peer has
+      // left.
     }
 
     @Override

@@ -14,18 +14,19 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The TXT record of an mDNS announcement. It consists of attributes with a length byte and at most
- * 255 bytes of text; those that begin with {@code dnsaddr=} contain an address that ends in the
- * peer (libp2p specification "mDNS", revision 2; RFC 6763, section 6).
+ * The TXT record of an mDNS announcement. Each attribute consists of a length byte and up to 255
+ * bytes of text. Attributes that begin with {@code dnsaddr=} contain an address that ends in a peer
+ * id (libp2p specification "mDNS", revision 2; RFC 6763, section 6).
  *
- * <p>Any machine on the link can announce anything. So only literal addresses are used, which makes
- * this peer resolve no names, and loopback addresses count only on the loopback link itself.
+ * <p>Any machine on the link can announce anything. Therefore only literal IP addresses are
+ * accepted, so that an announcement cannot trigger DNS lookups, and loopback addresses are accepted
+ * only on the loopback interface.
  */
 final class MdnsRecord {
-  /** Most addresses written, and most that are read from one record, valid or not. */
+  /** Maximum number of addresses written to or read from one record, including invalid ones. */
   static final int MAX_ADDRESSES = 16;
 
-  /** Longest record that is read. */
+  /** Maximum record size in bytes. Larger records are ignored. */
   static final int MAX_BYTES = 8 * 1024;
 
   private static final String KEY = "dnsaddr=";
@@ -33,7 +34,10 @@ final class MdnsRecord {
 
   private MdnsRecord() {}
 
-  /** The own addresses that other machines on this link can dial, with the peer id. */
+  /**
+   * Returns this host's addresses that other machines on the link can dial, with the peer id
+   * appended.
+   */
   static List<Multiaddr> reachable(List<Multiaddr> own, InetAddress link, PeerId self) {
     return own.stream()
         .filter(Multiaddr::isPlainTcp)
@@ -46,7 +50,7 @@ final class MdnsRecord {
         .toList();
   }
 
-  /** The record of these addresses; one that is too long for an attribute is left out. */
+  /** Encodes the addresses as a TXT record, skipping any that are too long for an attribute. */
   static byte[] encode(List<Multiaddr> addresses) {
     ByteArrayOutputStream record = new ByteArrayOutputStream();
     addresses.stream()
@@ -61,7 +65,7 @@ final class MdnsRecord {
     return record.toByteArray();
   }
 
-  /** The addresses in a record; everything else in it is skipped. */
+  /** Returns the addresses in a record, ignoring all other attributes. */
   static List<Multiaddr> decode(byte[] record) {
     List<Multiaddr> addresses = new ArrayList<>();
     if (record.length > MAX_BYTES) {
@@ -84,7 +88,10 @@ final class MdnsRecord {
     return addresses;
   }
 
-  /** The address in an attribute; empty if there is none, or one of an unknown kind. */
+  /**
+   * Parses the address in an attribute. Returns empty if it is missing, malformed or uses an
+   * unknown protocol.
+   */
   static Optional<Multiaddr> address(String attribute) {
     try {
       return attribute.startsWith(KEY)
@@ -95,7 +102,7 @@ final class MdnsRecord {
     }
   }
 
-  /** The peers in a record that was received on this link. */
+  /** Returns the peers listed in a record that was received on the given link. */
   static List<DialCandidate> candidates(byte[] record, InetAddress link) {
     Map<PeerId, List<Multiaddr>> found = new LinkedHashMap<>();
     for (Multiaddr address : decode(record)) {

@@ -2,7 +2,7 @@ package io.grapevine.libp2p.discovery;
 
 import java.time.Duration;
 
-/** Where a candidate comes from. Earlier ones are dialled sooner. */
+/** Where a candidate comes from, in order of dial priority. */
 enum Source {
   /** A literal address from the configuration; always dialled. */
   BOOTSTRAP,
@@ -20,12 +20,12 @@ enum Source {
   private static final int MAX_DOUBLINGS = 10;
 
   /** Time after which a candidate is removed unless it is offered again. */
-  Duration life() {
+  Duration ttl() {
     return Duration.ofMinutes(this == ANNOUNCED ? 1 : 10);
   }
 
-  /** The longest pause after this number of failures in a row. */
-  Duration pause(int failures) {
+  /** Returns the maximum backoff after the given number of consecutive failures. */
+  Duration maxBackoff(int failures) {
     long doubled = 1L << Math.clamp(failures - 1L, 0, MAX_DOUBLINGS);
     return Duration.ofSeconds(
         this == ANNOUNCED && failures > 0 ? Math.min(5 * doubled, 600) : Math.min(doubled, 40));

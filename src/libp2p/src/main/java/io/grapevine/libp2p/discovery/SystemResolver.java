@@ -17,7 +17,7 @@ import javax.naming.directory.InitialDirContext;
  * soon a new peer behind a name is seen.
  */
 final class SystemResolver implements DnsResolver {
-  /** Waits at most 2 s for each try, twice the wait of the one before. */
+  /** Timeout of the first DNS query. JNDI doubles it for each retry. */
   private static final String FIRST_WAIT_MILLIS = "2000";
 
   private static final String TRIES = "2";
@@ -28,7 +28,7 @@ final class SystemResolver implements DnsResolver {
     return List.of(InetAddress.getAllByName(name));
   }
 
-  // JNDI wants a Hashtable. Its provider for DNS returns texts and deserialises nothing.
+  // JNDI requires a Hashtable. Its DNS provider only returns strings and deserialises nothing.
   @SuppressWarnings({"JdkObsolete", "BanJNDI"})
   @Override
   public List<String> texts(String name) throws UnknownHostException {
@@ -51,13 +51,14 @@ final class SystemResolver implements DnsResolver {
       }
     } catch (NamingException e) {
       UnknownHostException failure =
-          new UnknownHostException("no TXT records of " + name + ": " + e.getMessage());
+          new UnknownHostException(
+              "cannot read the TXT records of " + name + ": " + e.getMessage());
       failure.initCause(e);
       throw failure;
     }
   }
 
-  /** A text with special characters comes in quotes. */
+  /** Removes the quotes that JNDI puts around a value with special characters. */
   private static String unquoted(String text) {
     boolean quoted = text.length() >= 2 && text.startsWith("\"") && text.endsWith("\"");
     return quoted ? text.substring(1, text.length() - 1) : text;

@@ -7,27 +7,27 @@ import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 
 /**
- * The times until which this peer and another one must not GRAFT each other on a topic. They
- * outlive subscriptions and connections, or reconnecting would be a way around them.
+ * Tracks the GRAFT backoff for each topic and peer. Entries outlive subscriptions and connections,
+ * because a peer could otherwise evade its backoff by reconnecting.
  */
 final class BackoffTable {
 
   private final Duration longest;
   private final int capacity;
 
-  // An extended back-off keeps its place.
+  // In insertion order. Extending a backoff does not move its entry.
   private final SequencedMap<Link, Instant> until = new LinkedHashMap<>();
 
   /**
-   * @param longest the longest back-off that a peer may announce
-   * @param capacity the maximum number of back-offs remembered; the oldest is dropped first
+   * @param longest the longest backoff that a peer may announce
+   * @param capacity the maximum number of backoffs remembered; the oldest is dropped first
    */
   BackoffTable(Duration longest, int capacity) {
     this.longest = longest;
     this.capacity = capacity;
   }
 
-  /** Starts or extends a back-off; a shorter one never replaces a longer one. */
+  /** Starts or extends a backoff; a shorter one never replaces a longer one. */
   void add(String topic, PeerId peer, Duration backoff, Instant now) {
     Instant end = now.plus(backoff.compareTo(longest) > 0 ? longest : backoff);
     until.merge(new Link(topic, peer), end, (old, added) -> added.isAfter(old) ? added : old);
@@ -37,9 +37,9 @@ final class BackoffTable {
   }
 
   /**
-   * The back-off that a PRUNE announces.
+   * Converts the backoff field of a PRUNE to a duration, capped at the maximum.
    *
-   * @param seconds the back-off in seconds, as an unsigned number; 0 means {@code usual}
+   * @param seconds the backoff in seconds, as an unsigned number; 0 means {@code usual}
    */
   Duration announced(long seconds, Duration usual) {
     if (seconds == 0) {
@@ -49,19 +49,19 @@ final class BackoffTable {
     return isTooLong ? longest : Duration.ofSeconds(seconds);
   }
 
-  /** Whether the back-off lasts, or has ended less than {@code slack} ago. */
+  /** Whether the backoff is still running or expired less than {@code slack} ago. */
   boolean active(String topic, PeerId peer, Duration slack, Instant now) {
     Instant end = until.get(new Link(topic, peer));
     return end != null && end.plus(slack).isAfter(now);
   }
 
-  /** Time until the back-off ends; zero when there is none. */
+  /** Time until the backoff ends; zero when there is none. */
   Duration remaining(String topic, PeerId peer, Instant now) {
     Instant end = until.get(new Link(topic, peer));
     return end == null || !end.isAfter(now) ? Duration.ZERO : Duration.between(now, end);
   }
 
-  /** Drops what ended more than {@code slack} ago. */
+  /** Removes the backoffs that expired more than {@code slack} ago. */
   void expire(Duration slack, Instant now) {
     until.values().removeIf(end -> !end.plus(slack).isAfter(now));
   }

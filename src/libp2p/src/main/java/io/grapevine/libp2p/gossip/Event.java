@@ -2,35 +2,36 @@ package io.grapevine.libp2p.gossip;
 
 import io.grapevine.libp2p.peer.PeerId;
 
-/** An input of the router. */
+/** An input event for the router. */
 public sealed interface Event {
 
   /**
-   * A peer is connected. A repeated event changes nothing.
+   * A peer has connected. Duplicate events have no effect.
    *
    * @param outbound whether we dialled it
    */
   record PeerConnected(PeerId peer, boolean outbound) implements Event {}
 
-  /** The last connection to a peer is closed. */
+  /** The last connection to a peer has closed. */
   record PeerDisconnected(PeerId peer) implements Event {}
 
-  /** Our stream to the peer is open; its first RPC will hold our subscriptions. */
+  /** Our stream to the peer is open; its first RPC will contain our subscriptions. */
   record OutgoingOpened(PeerId peer, ProtocolVersion version) implements Event {}
 
-  /** Our stream to the peer is closed, the connection is not. */
+  /** Our stream to the peer has closed, but the connection is still open. */
   record OutgoingClosed(PeerId peer) implements Event {}
 
-  /** The peer opened a stream to us; its first RPC holds all its subscriptions. */
+  /** The peer opened a stream to us; its first RPC contains all its subscriptions. */
   record IncomingOpened(PeerId peer) implements Event {}
 
-  /** An RPC came from the peer. */
+  /** An RPC was received from the peer. */
   record RpcReceived(PeerId peer, Rpc rpc) implements Event {}
 
   /**
-   * A full queue lost a message for the peer; sent once per heartbeat at most.
+   * A message for the peer was dropped because its queue is full. Reported at most once per
+   * heartbeat.
    *
-   * @param stalled whether the peer read nothing at all for the longest time of a write
+   * @param stalled whether the peer read nothing until the write timed out
    */
   record PeerSlow(PeerId peer, boolean stalled) implements Event {}
 
@@ -40,12 +41,12 @@ public sealed interface Event {
   /** This peer leaves a topic. */
   record Unsubscribe(String topic) implements Event {}
 
-  /** This peer publishes a message, which is signed already. */
+  /** This peer publishes a message that is already signed. */
   record Publish(GossipMessage message) implements Event {}
 
   /** The answer to {@link Effect.Validate}. */
   record MessageValidated(GossipMessage message, Validity validity) implements Event {}
 
-  /** The time of {@link GossipRouter#nextDeadline()} has come. */
+  /** The deadline returned by {@link GossipRouter#nextDeadline()} has been reached. */
   record DeadlineReached() implements Event {}
 }

@@ -1,8 +1,8 @@
 package io.grapevine.libp2p.gossip;
 
-/** What pubsub counts. */
+/** The events that pubsub counts. */
 public enum GossipCounter {
-  /** A new message went to validation. */
+  /** A new message was submitted for validation. */
   RECEIVED,
   /** A message was valid; it is delivered and forwarded. */
   ACCEPTED,
@@ -12,38 +12,38 @@ public enum GossipCounter {
   IGNORED,
   /** The topic's reader found a message invalid. */
   REJECTED,
-  /** The signature of a message was not its author's. */
+  /** A message had an invalid signature. */
   FORGED,
   /** A message had no author, sequence number, topic or signature, or several topics. */
   REFUSED,
-  /** A message, own or forwarded, was queued for a peer. */
+  /** A published or forwarded message was queued for a peer. */
   SENT,
   /** A message on a topic that this peer has not subscribed to. */
   UNKNOWN_TOPIC,
-  /** An own message came back after its id was forgotten. */
+  /** A message that this peer published was received back after its id left the seen cache. */
   OWN_ECHO,
   /** Too many messages were under validation; the message was not marked seen. */
   VALIDATION_FULL,
-  /** A sequence number that its author had used or passed. */
+  /** A message was rejected as a replay because its sequence number is too old. */
   REPLAYED,
-  /** An RPC of a peer with a score below the graylist threshold. */
+  /** An RPC was ignored because the sender's score is below the graylist threshold. */
   GRAYLISTED,
-  /** A subscription that the filter or the limit per peer did not allow. */
+  /** A subscription was rejected by the topic filter or the per-peer limit. */
   SUBSCRIPTION_REFUSED,
-  /** A GRAFT was refused: unknown topic, back-off, full mesh, or a negative score. */
+  /** A GRAFT was refused: unknown topic, backoff, full mesh, or a negative score. */
   GRAFT_REFUSED,
-  /** An entry or id of IHAVE, IWANT or IDONTWANT above its limit. */
+  /** An IHAVE, IWANT or IDONTWANT entry or id exceeded its limit. */
   CONTROL_EXCESS,
   /** A peer advertised a message and did not send it in time. */
   PROMISE_BROKEN,
   /** A peer was disconnected because it did not read what was sent to it. */
   SLOW_PEER,
-  /** The queue of a slow peer was full and lost a message. */
+  /** A message was dropped because a slow peer's queue was full. */
   OUTGOING_QUEUE_FULL,
-  /** The router did not keep up with the RPCs received. */
+  /** A received RPC was dropped because the router's mailbox was full. */
   MAILBOX_FULL,
-  /** A frame was no RPC or exceeded a limit; its stream was ended. */
+  /** A frame was not a valid RPC or exceeded a limit, so its stream was reset. */
   MALFORMED_RPC,
-  /** A reader or its delivery threw an exception. */
+  /** A topic reader or its delivery action threw an exception. */
   CALLBACK_FAILED
 }

@@ -7,25 +7,25 @@ import io.grapevine.libp2p.wire.PublishedMessage;
 import java.util.Arrays;
 
 /**
- * One published message in the bytes in which it arrived or was signed. The signature is checked
- * over these bytes, and they are forwarded unchanged, unknown fields included.
+ * A published message in its original encoding. The signature is verified over these bytes, and
+ * they are forwarded unchanged, including unknown fields.
  *
  * @param id the author and sequence number
- * @param author the peer that claims to have signed it; proven by {@link MessageSigner#verify}
- * @param seqno the unsigned sequence number, which grows with each message of the author
- * @param encoded the whole message, without length; not to be modified
+ * @param author the peer that claims to have signed it; verified by {@link MessageSigner#verify}
+ * @param seqno the unsigned sequence number, which increases with each message from the author
+ * @param encoded the encoded message without a length prefix; must not be modified
  */
 // The array is an immutable value by contract.
 @SuppressWarnings("ArrayRecordComponent")
 public record GossipMessage(MessageId id, PeerId author, long seqno, String topic, byte[] encoded)
     implements DecodedMessage {
 
-  /** A copy of what the author published. */
+  /** Returns a copy of the payload. */
   public byte[] payload() {
     return fields().getData().toByteArray();
   }
 
-  /** Bytes of the encoded message. */
+  /** Returns the size of the encoded message in bytes. */
   public int size() {
     return encoded.length;
   }
@@ -35,11 +35,11 @@ public record GossipMessage(MessageId id, PeerId author, long seqno, String topi
     try {
       return Protobuf.parse(PublishedMessage.parser(), encoded);
     } catch (MalformedException e) {
-      throw new IllegalStateException("the message was decoded before", e);
+      throw new IllegalStateException("cannot parse a message that was already decoded", e);
     }
   }
 
-  /** Whether the two are the same byte for byte, not only by id. */
+  /** Whether both messages have identical bytes, rather than just the same id. */
   boolean sameBytes(GossipMessage other) {
     return Arrays.equals(encoded, other.encoded);
   }

@@ -7,9 +7,9 @@ import java.util.Map;
 import java.util.function.BiPredicate;
 
 /**
- * Watches one id of each IWANT. A peer that advertised a message and does not send it in time has
- * broken its promise, which counts as misbehaviour. A copy from any peer fulfils all promises of
- * that message.
+ * Tracks one message id from each IWANT. A peer that advertised a message and does not send it in
+ * time has broken its promise, which counts as misbehaviour. Receiving the message from any peer
+ * fulfils all promises for it.
  */
 final class GossipPromises {
 
@@ -24,7 +24,10 @@ final class GossipPromises {
     this.capacity = capacity;
   }
 
-  /** Expects the message from the peer before the deadline; an earlier promise stays. */
+  /**
+   * Records that the peer must send the message before the deadline. An existing promise keeps its
+   * deadline.
+   */
   void expect(MessageId id, PeerId peer, Instant deadline) {
     if (size >= capacity) {
       return;
@@ -35,7 +38,7 @@ final class GossipPromises {
     }
   }
 
-  /** The message has arrived. */
+  /** Removes all promises for a message that has arrived. */
   void fulfilled(MessageId id) {
     Map<PeerId, Instant> kept = promises.remove(id);
     size -= kept == null ? 0 : kept.size();

@@ -20,25 +20,25 @@ import java.util.random.RandomGenerator;
  * GossipSub 1.0 to 1.2 for one peer (libp2p specs, "pubsub/gossipsub"), as a state machine.
  *
  * <p>A message has to reach every subscriber of its topic. Flooding would do that, but each peer
- * would get a copy from each of its neighbours. GossipSub sends whole messages only along a sparse
+ * would get a copy from each of its neighbours. GossipSub sends full messages only along a sparse
  * <em>mesh</em>: for each topic a peer picks about six neighbours, adds them with GRAFT and removes
- * them with PRUNE ({@link MeshMaintenance}). Some of the other neighbours only hear the ids of
- * recent messages (IHAVE), and ask for those that they have missed (IWANT, both in {@link
- * LazyGossip}). So the mesh makes delivery fast, and the gossip about ids repairs what the mesh
- * loses.
+ * them with PRUNE ({@link MeshMaintenance}). Some of the other neighbours only receive the ids of
+ * recent messages (IHAVE), and request those that they have missed (IWANT, both in {@link
+ * LazyGossip}). The mesh thus provides fast delivery, while IHAVE and IWANT recover the messages
+ * that it drops.
  *
  * <p>For example, A publishes a message, and this peer has B, C and D in its mesh:
  *
  * <ol>
  *   <li>The message arrives from B, as {@link Event.RpcReceived}. Its id is new, so {@link
  *       MessageRelay} remembers it and returns {@link Effect.Validate}. Nothing is forwarded yet.
- *   <li>While the driver checks the signature, a copy arrives from C. The router only notes that C
- *       has the message.
+ *   <li>While the driver checks the signature, a copy arrives from C. The router only records that
+ *       C has the message.
  *   <li>The driver answers with {@link Event.MessageValidated}. The router raises the score of B,
  *       which was first, and returns {@link Effect.SendMessage} for D alone. Had the message been
  *       invalid, the scores of both B and C would have fallen.
  *   <li>At the next heartbeat the router may send the id to E, a subscriber outside the mesh. If E
- *       asks for the message, it comes from the {@link MessageCache}.
+ *       requests the message, it is served from the {@link MessageCache}.
  * </ol>
  *
  * <p>The heartbeat, once a second by default, also refills or trims each mesh and decays the scores
@@ -50,8 +50,8 @@ import java.util.random.RandomGenerator;
  * <p>{@link #handle} takes an event and returns effects, which the driver carries out in order. It
  * never throws for anything that a remote peer can cause. The driver sends {@link
  * Event.DeadlineReached} at {@link #nextDeadline}; an extra one is harmless, and a late one delays
- * the heartbeat. The class is not thread-safe. It is deterministic: equal events, times and random
- * numbers give equal effects, so a simulation can replay a whole network from a seed.
+ * the heartbeat. The class is not thread-safe. It is deterministic: the same events, times and
+ * random numbers produce the same effects, so a simulation can replay a whole network from a seed.
  */
 public final class GossipRouter {
 
@@ -62,8 +62,7 @@ public final class GossipRouter {
   private Instant nextHeartbeat;
 
   /**
-   * @param random the source of randomness for choosing peers; must not be predictable for
-   *     attackers
+   * @param random the source of randomness for choosing peers; must be unpredictable to attackers
    * @param now the start of the first heartbeat interval
    */
   public GossipRouter(PeerId self, GossipConfig config, RandomGenerator random, Instant now) {
@@ -109,8 +108,9 @@ public final class GossipRouter {
   }
 
   /**
-   * Whether a heartbeat would only age counters and caches, so that the driver may delay it until
-   * the next event. That is so in a small network, where all subscribers are in the mesh.
+   * Whether a heartbeat would only age counters and caches, in which case the driver may defer it
+   * until the next event. This is typical of a small network, where all subscribers are in the
+   * mesh.
    */
   public boolean isSettled() {
     return state.promises.size() == 0
@@ -138,7 +138,7 @@ public final class GossipRouter {
     return mesh == null ? Set.of() : new LinkedHashSet<>(mesh.members());
   }
 
-  /** Peers that have subscribed to the topic and can be sent to. */
+  /** Returns the topic's subscribers to which we have an open stream. */
   public Set<PeerId> subscribers(String topic) {
     Set<PeerId> found = new LinkedHashSet<>();
     state.subscribers(topic, any -> true).forEach(peer -> found.add(peer.id));
@@ -158,14 +158,14 @@ public final class GossipRouter {
   }
 
   private void received(PeerState peer, Rpc rpc, Instant now) {
-    // A graylisted peer's subscriptions count too, or it would stay unknown when its score
-    // recovers.
+    // Process subscriptions even from a graylisted peer. Otherwise they would be missing when its
+    // score recovers.
     subscriptions(peer, rpc.subscriptions(), now);
     if (state.score(peer) < state.config.score().thresholds().graylist()) {
       state.count(GRAYLISTED, "");
       return;
     }
-    // What a peer does not want must be known before its messages are forwarded.
+    // Process IDONTWANT first, so that it applies to all messages forwarded from here on.
     lazyGossip.idontwant(peer, rpc.idontwants());
     rpc.messages().forEach(message -> messages.received(peer, message, now));
     rpc.grafts().forEach(topic -> meshes.grafted(peer, topic, now));
@@ -195,7 +195,7 @@ public final class GossipRouter {
 
     Duration interval = state.config.times().heartbeat();
     Instant next = nextHeartbeat.plus(interval);
-    // Missed heartbeats are not made up for.
+    // Missed heartbeats are skipped.
     nextHeartbeat = next.isAfter(now) ? next : now.plus(interval);
   }
 
@@ -224,7 +224,7 @@ public final class GossipRouter {
     state.peers.remove(peer.id);
   }
 
-  /** The stream begins with all our subscriptions; then the peer can be grafted. */
+  /** Sends all our subscriptions on the new stream, and then grafts the peer where appropriate. */
   private void outgoingOpened(PeerState peer, ProtocolVersion version, Instant now) {
     leaveMeshes(peer);
     peer.version = version;
@@ -234,7 +234,7 @@ public final class GossipRouter {
       if (mesh != null
           && peer.formerMeshes.contains(topic)
           && mesh.members().size() < state.config.mesh().maxMeshSize()) {
-        // The peer may still count us as a member; a GRAFT makes both sides agree.
+        // The peer may still have us in its mesh, so send a GRAFT to bring both sides back in sync.
         meshes.graft(mesh, peer);
       }
       subscriberReady(peer, topic, now);
@@ -248,15 +248,15 @@ public final class GossipRouter {
   }
 
   /**
-   * A peer that opens another stream may have lost our subscriptions together with the earlier one:
-   * go-libp2p-pubsub (0.19 at least) does, even while our own stream to it stays open. So they are
-   * sent again.
+   * Resends our subscriptions if the peer has replaced its stream, because it may have discarded
+   * them along with the old stream. go-libp2p-pubsub (at least 0.19) does so even while our stream
+   * to it stays open.
    */
   private void incomingOpened(PeerState peer) {
-    if (peer.hasSpoken && peer.isWritable()) {
+    if (peer.hasOpenedStream && peer.isWritable()) {
       sendSubscriptions(peer);
     }
-    peer.hasSpoken = true;
+    peer.hasOpenedStream = true;
     peer.isHelloDue = true;
   }
 
@@ -264,7 +264,7 @@ public final class GossipRouter {
     state.meshes.keySet().forEach(topic -> state.control(peer.id).subscription(topic, true));
   }
 
-  /** The first RPC on a stream replaces the subscriptions known before. */
+  /** Applies subscription changes. The first RPC on a stream replaces all known subscriptions. */
   private void subscriptions(PeerState peer, List<Rpc.Subscription> received, Instant now) {
     boolean isHello = peer.isHelloDue;
     peer.isHelloDue = false;
@@ -279,7 +279,8 @@ public final class GossipRouter {
       } else if (remember(peer, topic)) {
         Mesh mesh = state.meshes.get(topic);
         if (isHello && mesh != null && mesh.members().contains(peer.id)) {
-          // The peer may have been restarted and have forgotten that we share a mesh.
+          // Resend the GRAFT, because the peer may have restarted and forgotten that we are in its
+          // mesh.
           state.control(peer.id).graft(topic);
         }
         subscriberReady(peer, topic, now);
@@ -290,7 +291,7 @@ public final class GossipRouter {
         .forEach(topic -> unsubscribed(peer, topic));
   }
 
-  /** Remembers a subscription; false if the filter or the limit per peer forbids it. */
+  /** Records a subscription. Returns false if the topic filter or the per-peer limit rejects it. */
   private boolean remember(PeerState peer, String topic) {
     if (peer.topics.contains(topic)) {
       return true;
@@ -305,7 +306,10 @@ public final class GossipRouter {
     return peer.topics.add(topic);
   }
 
-  /** A peer has subscribed and can be sent to: it need not wait for the next heartbeat. */
+  /**
+   * Grafts a new subscriber if the mesh is too small, and sends it our recent messages, without
+   * waiting for the next heartbeat.
+   */
   private void subscriberReady(PeerState peer, String topic, Instant now) {
     if (!peer.isWritable()) {
       return;
@@ -317,7 +321,7 @@ public final class GossipRouter {
       meshes.graft(mesh, peer);
     }
     for (GossipMessage message : state.own.of(topic, now)) {
-      // A few times at most, however often the peer subscribes.
+      // Cap the number of resends, so that a peer cannot trigger more by resubscribing.
       int times = state.cache.countRequest(message.id(), peer.id);
       if (times > 0 && times <= state.config.limits().maxIwantServed()) {
         state.send(message, List.of(peer.id));

@@ -9,7 +9,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/** The exchange of message ids: IHAVE, IWANT and IDONTWANT, received and sent. */
+/** Sends and handles the control messages that carry message ids: IHAVE, IWANT and IDONTWANT. */
 final class LazyGossip {
 
   private final RouterState state;
@@ -20,9 +20,11 @@ final class LazyGossip {
     this.limits = state.config.limits();
   }
 
-  /** Requests a random part of the unknown ids, within the limits of one heartbeat. */
+  /**
+   * Handles IHAVE: requests a random subset of the unknown ids, within the per-heartbeat limits.
+   */
   void ihave(PeerState peer, List<Rpc.Ihave> ihaves, Instant now) {
-    if (ihaves.isEmpty() || !peer.isWritable() || isTooBad(peer)) {
+    if (ihaves.isEmpty() || !peer.isWritable() || isBelowGossipThreshold(peer)) {
       return;
     }
     Set<MessageId> wanted = new LinkedHashSet<>();
@@ -40,15 +42,15 @@ final class LazyGossip {
     List<MessageId> requested = state.choose(List.copyOf(wanted), granted);
     if (!requested.isEmpty()) {
       state.control(peer.id).iwant(requested);
-      // The order is random, so the peer cannot know which id is watched.
+      // The order is random, so the peer cannot know which id is tracked as a promise.
       Instant deadline = now.plus(state.config.times().promiseFor());
       state.promises.expect(requested.getFirst(), peer.id, deadline);
     }
   }
 
-  /** Sends requested messages, each a few times and all within a number of bytes. */
+  /** Handles IWANT: sends the requested messages, within the retransmission and byte limits. */
   void iwant(PeerState peer, List<MessageId> ids) {
-    if (ids.isEmpty() || !peer.isWritable() || isTooBad(peer)) {
+    if (ids.isEmpty() || !peer.isWritable() || isBelowGossipThreshold(peer)) {
       return;
     }
     int excess = 0;
@@ -68,7 +70,7 @@ final class LazyGossip {
     state.count(CONTROL_EXCESS, "", excess);
   }
 
-  /** Remembers which messages the peer has already. */
+  /** Handles IDONTWANT: records which messages the peer already has. */
   void idontwant(PeerState peer, List<MessageId> ids) {
     int accepted = peer.use(Quota.UNWANTED_IDS, ids.size(), limits.maxIdontwantIds());
     ids.stream().limit(accepted).forEach(id -> peer.unwanted.put(id, limits.idontwantBeats()));
@@ -76,8 +78,8 @@ final class LazyGossip {
   }
 
   /**
-   * Sends IDONTWANT for a large message to the other mesh members. This happens before the message
-   * is validated, since fewer copies are sent the sooner the members know.
+   * Sends IDONTWANT for a large message to the other mesh members. This is done before validation,
+   * because earlier notice prevents more duplicates.
    */
   void announce(Mesh mesh, GossipMessage message, PeerState from) {
     if (message.size() < limits.minIdontwantBytes()) {
@@ -105,17 +107,19 @@ final class LazyGossip {
     }
     List<PeerState> others =
         state.subscribers(
-            mesh.topic(), peer -> !mesh.members().contains(peer.id) && !isTooBad(peer));
+            mesh.topic(),
+            peer -> !mesh.members().contains(peer.id) && !isBelowGossipThreshold(peer));
     int count = Math.max(limits.minGossipPeers(), (int) (limits.gossipFactor() * others.size()));
     for (PeerState peer : state.choose(others, count)) {
-      // Each gets another part of a list that is too long, so that together they get it all.
+      // If the list is too long, each peer gets a different random subset, so that together they
+      // are likely to cover all ids.
       List<MessageId> part =
           ids.size() > limits.maxIhaveIds() ? state.choose(ids, limits.maxIhaveIds()) : ids;
       state.control(peer.id).ihave(mesh.topic(), part);
     }
   }
 
-  private boolean isTooBad(PeerState peer) {
+  private boolean isBelowGossipThreshold(PeerState peer) {
     return state.score(peer) < state.config.score().thresholds().gossip();
   }
 }

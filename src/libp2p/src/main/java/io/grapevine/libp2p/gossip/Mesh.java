@@ -3,5 +3,8 @@ package io.grapevine.libp2p.gossip;
 import io.grapevine.libp2p.peer.PeerId;
 import java.util.Set;
 
-/** The peers that exchange a topic's messages in full. Each of them can be sent to. */
+/**
+ * The peers with which a topic's full messages are exchanged. We have an open stream to each
+ * member.
+ */
 record Mesh(String topic, Set<PeerId> members) {}

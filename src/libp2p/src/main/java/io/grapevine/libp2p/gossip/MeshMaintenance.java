@@ -15,10 +15,10 @@ import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Adds and removes mesh members: for GRAFT and PRUNE from either side, and in each heartbeat. */
+/** Adds and removes mesh members, both in response to GRAFT and PRUNE and on each heartbeat. */
 final class MeshMaintenance {
 
-  /** Members that one opportunistic graft adds. */
+  /** Number of peers added by one round of opportunistic grafting. */
   private static final int OPPORTUNISTIC_GRAFTS = 2;
 
   private final RouterState state;
@@ -31,7 +31,7 @@ final class MeshMaintenance {
     this.times = state.config.times();
   }
 
-  /** The work of a heartbeat. */
+  /** Maintains all meshes. Called on each heartbeat. */
   void maintain(Instant now) {
     for (Mesh mesh : List.copyOf(state.meshes.values())) {
       dropBadMembers(mesh, now);
@@ -46,14 +46,14 @@ final class MeshMaintenance {
     }
   }
 
-  /** Adds random peers up to {@code size} members. */
+  /** Adds random peers until the mesh has {@code size} members. */
   void fill(Mesh mesh, int size, Instant now) {
     graftSome(mesh, size - mesh.members().size(), any -> true, now);
   }
 
   /** Whether the peer may be grafted. */
   boolean canGraft(Mesh mesh, PeerState peer, Instant now) {
-    // One heartbeat of slack, since the peer's back-off started later than ours.
+    // Allow one extra heartbeat, because the peer's backoff started later than ours.
     return peer.isWritable()
         && peer.topics.contains(mesh.topic())
         && !mesh.members().contains(peer.id)
@@ -73,7 +73,7 @@ final class MeshMaintenance {
     sendPrune(mesh.topic(), peer, backoff, now);
   }
 
-  /** Removes a member that is lost or has left. */
+  /** Removes a member without sending it a PRUNE. */
   void remove(Mesh mesh, PeerId peer) {
     if (mesh.members().remove(peer)) {
       state.emit(new Effect.MeshChanged(mesh.topic(), mesh.members().size()));
@@ -84,7 +84,7 @@ final class MeshMaintenance {
   void grafted(PeerState peer, String topic, Instant now) {
     Mesh mesh = state.meshes.get(topic);
     if (mesh == null || !peer.topics.contains(topic) || !peer.isWritable()) {
-      // No PRUNE: it would tell a stranger which topics this peer has.
+      // Do not reply with a PRUNE, which would reveal our subscriptions to an untrusted peer.
       state.count(GRAFT_REFUSED, topic);
       return;
     }
@@ -102,7 +102,10 @@ final class MeshMaintenance {
     }
   }
 
-  /** A full mesh still accepts peers that we dialled: an attacker cannot make us dial. */
+  /**
+   * Whether the mesh is too full to accept the peer's GRAFT. Outbound peers are always accepted,
+   * because an attacker cannot force us to dial its peers.
+   */
   private boolean isFullFor(PeerState peer, Mesh mesh) {
     return mesh.members().size() >= sizes.maxMeshSize() && !peer.outbound;
   }
@@ -145,8 +148,8 @@ final class MeshMaintenance {
   }
 
   /**
-   * The members with the best scores stay. Chance decides among the others, so that a newcomer is
-   * not at a disadvantage. Enough outbound members stay in any case.
+   * Prunes an oversized mesh. It keeps the best-scoring members and the quota of outbound members,
+   * and picks the rest at random, so that new peers are not at a disadvantage.
    */
   private void trim(Mesh mesh, Instant now) {
     List<PeerState> order = new ArrayList<>(state.choose(members(mesh), mesh.members().size()));
@@ -167,7 +170,7 @@ final class MeshMaintenance {
     }
   }
 
-  /** Looks for better members when the median score is low. */
+  /** Grafts higher-scoring peers if the mesh's median score is low. */
   private void graftOpportunistically(Mesh mesh, Instant now) {
     int size = mesh.members().size();
     if (state.beats % state.config.limits().opportunisticGraftBeats() != 0 || size < 2) {

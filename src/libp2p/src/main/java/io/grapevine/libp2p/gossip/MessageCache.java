@@ -8,8 +8,8 @@ import java.util.Optional;
 import java.util.SequencedMap;
 
 /**
- * The messages of the last heartbeats, which other peers can request by IWANT. The younger ones are
- * advertised by IHAVE.
+ * Caches the messages of the last few heartbeats, so that other peers can request them with IWANT.
+ * The most recent ones are advertised with IHAVE.
  */
 final class MessageCache {
 
@@ -17,7 +17,7 @@ final class MessageCache {
   private final int advertised;
   private final long maxBytes;
 
-  /** Insertion order is the order of age. */
+  /** The cached messages, oldest first. */
   private final SequencedMap<MessageId, Entry> entries = new LinkedHashMap<>();
 
   private long window;
@@ -49,13 +49,16 @@ final class MessageCache {
     return Optional.ofNullable(entries.get(id)).map(Entry::message);
   }
 
-  /** Counts a request of a peer for a message; returns how many there are now. */
+  /**
+   * Counts a peer's request for a message. Returns the peer's total for that message, or 0 if it is
+   * not cached.
+   */
   int countRequest(MessageId id, PeerId peer) {
     Entry entry = entries.get(id);
     return entry == null ? 0 : entry.requests.merge(peer, 1, Integer::sum);
   }
 
-  /** Ids of the topic that are young enough to be advertised. */
+  /** Returns the ids of the topic's messages that are recent enough to be advertised. */
   List<MessageId> advertised(String topic) {
     return entries.values().stream()
         .filter(entry -> window - entry.window < advertised && entry.message.topic().equals(topic))

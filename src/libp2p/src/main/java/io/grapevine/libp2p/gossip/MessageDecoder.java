@@ -11,17 +11,20 @@ import java.util.Arrays;
 
 /**
  * Reads one message of an RPC and checks the rules of StrictSign that need no cryptography: it must
- * have an author, a sequence number, one topic and a signature. The bytes are a copy, so that a
- * message that is kept does not keep the whole RPC.
+ * have an author, a sequence number, one topic and a signature. The message bytes are a copy, so
+ * that a cached message does not retain the whole RPC.
  */
 final class MessageDecoder {
 
   private static final int LAST_KNOWN_FIELD = PublishedMessage.KEY_FIELD_NUMBER;
 
-  /** RSA of 8192 bits makes 1024 bytes; no key type in use makes more. */
+  /**
+   * Maximum signature size. An 8192-bit RSA signature has 1024 bytes, the most of any key type in
+   * use.
+   */
   static final int MAX_SIGNATURE_BYTES = 1024;
 
-  /** An RSA key of 8192 bits with its wrapping. */
+  /** Maximum key size, which is enough for an encoded 8192-bit RSA key. */
   static final int MAX_KEY_BYTES = 2048;
 
   private MessageDecoder() {}
@@ -30,7 +33,7 @@ final class MessageDecoder {
    * Decodes a message.
    *
    * @param encoded the encoded message, which must not change afterwards
-   * @throws MalformedException if it is no protobuf message or its topic is too long
+   * @throws MalformedException if it is not a valid protobuf message or its topic is too long
    */
   static DecodedMessage decode(byte[] encoded, int maxTopicBytes) throws MalformedException {
     int[] occurrences = new int[LAST_KNOWN_FIELD + 1];
@@ -63,15 +66,16 @@ final class MessageDecoder {
     }
   }
 
-  /** Receives the number of a field and its place in the message, tag included. */
+  /** Receives a field's number and its byte range in the message, including the tag. */
   interface FieldVisitor {
     void visit(int number, int offset, int length);
   }
 
   /**
    * Visits all fields as they arrived, including unknown and duplicate ones. This is stricter than
-   * the generated parser, because we must not forward what the next peer may be unable to parse: it
-   * refuses groups, known fields of the wrong wire type, and tags or lengths beyond 32 bits.
+   * the generated parser, because we must not forward a message that the next peer may be unable to
+   * parse. This method rejects groups, known fields of the wrong wire type, and tags or lengths
+   * beyond 32 bits.
    */
   static void forEachField(byte[] encoded, FieldVisitor visitor) throws MalformedException {
     CodedInputStream in = CodedInputStream.newInstance(encoded);
@@ -98,7 +102,7 @@ final class MessageDecoder {
   private static int readTagOrLength(CodedInputStream in) throws IOException {
     long value = in.readRawVarint64();
     if (value >>> Integer.SIZE != 0) {
-      throw new MalformedException("message has a tag or a length beyond 32 bits");
+      throw new MalformedException("message has a tag or length that exceeds 32 bits");
     }
     return (int) value;
   }

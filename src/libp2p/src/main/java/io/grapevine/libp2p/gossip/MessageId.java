@@ -6,10 +6,12 @@ import java.util.Arrays;
 import java.util.HexFormat;
 
 /**
- * The id of a message in the whole network: by default the author's id followed by the eight bytes
- * of the sequence number. On the wire it is bytes, although one published schema says string.
+ * The network-wide id of a message: by default the author's peer id followed by the eight bytes of
+ * the sequence number. On the wire it is a byte string, although one published schema declares it
+ * as text.
  *
- * <p>Comparable, so that a hash table stays logarithmic when an attacker makes keys collide.
+ * <p>The class is comparable, so that hash map lookups stay logarithmic when an attacker forces
+ * hash collisions.
  */
 public final class MessageId implements Comparable<MessageId> {
 
@@ -39,7 +41,7 @@ public final class MessageId implements Comparable<MessageId> {
         ByteBuffer.allocate(from.length + Long.BYTES).put(from).putLong(seqno).array());
   }
 
-  /** The bytes on the wire; not to be modified. */
+  /** The bytes on the wire; must not be modified. */
   public byte[] toBytes() {
     return bytes;
   }

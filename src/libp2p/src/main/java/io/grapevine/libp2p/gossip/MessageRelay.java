@@ -18,7 +18,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** Sends received messages to validation, forwards the valid ones, and publishes own messages. */
+/**
+ * Submits received messages for validation, forwards the valid ones, and publishes local messages.
+ */
 final class MessageRelay {
 
   private final RouterState state;
@@ -36,7 +38,10 @@ final class MessageRelay {
     }
   }
 
-  /** A message that breaks the rules of signing; P4 counts only on topics that we have. */
+  /**
+   * Penalises the sender of a message that violates the signing policy. The invalid-message penalty
+   * (P4) applies only to subscribed topics, so other topics get the behaviour penalty.
+   */
   private void refuse(PeerState from, String topic) {
     state.count(REFUSED, topic);
     if (state.meshes.containsKey(topic)) {
@@ -66,7 +71,7 @@ final class MessageRelay {
     } else if (!state.validations.begin(message, from.id)) {
       state.count(VALIDATION_FULL, topic);
     } else {
-      // From here on a copy is a duplicate.
+      // Mark the message as seen, so that further copies are treated as duplicates.
       state.seen.add(message.id(), now);
       state.promises.fulfilled(message.id());
       lazyGossip.announce(mesh, message, from);
@@ -130,7 +135,10 @@ final class MessageRelay {
     validation.senders().forEach(peer -> state.scores.invalidMessage(peer, message.topic()));
   }
 
-  /** The real message may have arrived under the id of the forged one. */
+  /**
+   * Reprocesses the other messages that arrived with a forged message's id, since one of them may
+   * be genuine.
+   */
   private void tryRivals(MessageId id, PendingValidations.Validation validation, Instant now) {
     state.seen.forget(id);
     for (PendingValidations.Rival rival : validation.rivals()) {
@@ -141,7 +149,7 @@ final class MessageRelay {
     }
   }
 
-  /** Sends an own message to every subscriber with a sufficient score. */
+  /** Sends a locally published message to every subscriber with a sufficient score. */
   void publish(GossipMessage message, Instant now) {
     if (!state.seen.add(message.id(), now)) {
       return;

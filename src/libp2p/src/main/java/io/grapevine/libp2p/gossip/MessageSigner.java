@@ -10,10 +10,10 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Signs messages and checks signatures (StrictSign). The signature covers a prefix and the message
- * without the fields 5 and 6. The specification's text leaves out only the signature; all
- * implementations leave out the key too. The key is always sent, although an Ed25519 id contains
- * it, since one implementation refuses messages without.
+ * Signs messages and verifies signatures (StrictSign). The signature covers a prefix and the
+ * message without its signature and key fields. The specification only excludes the signature, but
+ * all implementations exclude the key too. The key is always sent, even though an Ed25519 peer id
+ * contains it, because one implementation rejects messages without it.
  */
 public final class MessageSigner {
 
@@ -21,16 +21,16 @@ public final class MessageSigner {
 
   private final KeyPair keys;
 
-  /** Signs as the owner of {@code keys}. */
+  /** Creates a signer that uses the given key pair. */
   public MessageSigner(KeyPair keys) {
     this.keys = keys;
   }
 
   /**
-   * Makes a signed message.
+   * Creates a signed message.
    *
-   * @param seqno the sequence number, which must grow from message to message, also across
-   *     restarts, because some peers drop the message otherwise
+   * @param seqno the sequence number, which must increase with every message, even across restarts.
+   *     Otherwise some peers drop the message
    */
   public GossipMessage sign(long seqno, String topic, byte[] payload) {
     PublishedMessage.Builder message =
@@ -52,8 +52,8 @@ public final class MessageSigner {
   }
 
   /**
-   * Whether the author of the message has signed it. The check covers the bytes as they arrived,
-   * never a second encoding. A malformed key or signature makes the message invalid.
+   * Whether the message has a valid signature from its author. The bytes are verified as received
+   * and are never re-encoded. A malformed key or signature makes the message invalid.
    */
   public static boolean verify(GossipMessage message) {
     try {
@@ -69,7 +69,10 @@ public final class MessageSigner {
     }
   }
 
-  /** The bytes under the signature: the prefix, and the message without signature and key. */
+  /**
+   * Returns the bytes that the signature covers: the prefix, then the message without signature and
+   * key.
+   */
   private static byte[] signed(byte[] encoded) throws MalformedException {
     ByteArrayOutputStream signed = new ByteArrayOutputStream(PREFIX.length + encoded.length);
     signed.writeBytes(PREFIX);

@@ -9,16 +9,16 @@ import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The score of each peer: what it delivered first (P2) and what was invalid (P4) on each topic, and
- * its misbehaviour (P7). A bad score outlives the connection for a while, so that a peer cannot
- * clear it by reconnecting.
+ * Computes each peer's score from its first deliveries (P2) and invalid messages (P4) per topic,
+ * and from its behaviour penalty (P7). A negative score is retained for a while after a disconnect,
+ * so that a peer cannot clear it by reconnecting.
  */
 final class PeerScores {
 
   private final ScoreConfig config;
   private final Map<PeerId, PeerStats> peers = new LinkedHashMap<>();
 
-  /** When the disconnected peers among them left, the oldest first. */
+  /** The disconnect times of the peers whose scores are retained, oldest first. */
   private final SequencedMap<PeerId, Instant> leftAt = new LinkedHashMap<>();
 
   private @Nullable Instant nextDecay;
@@ -27,7 +27,7 @@ final class PeerScores {
     this.config = config;
   }
 
-  /** Adds a connected peer, or finds its earlier score. */
+  /** Registers a connected peer, reusing its retained score if there is one. */
   void connected(PeerId peer) {
     peers.computeIfAbsent(peer, _ -> new PeerStats());
     leftAt.remove(peer);
@@ -39,7 +39,7 @@ final class PeerScores {
     if (stats == null || leftAt.containsKey(peer)) {
       return;
     }
-    // Credit ends with the connection.
+    // Credit for first deliveries does not survive a disconnect.
     stats.topics.values().forEach(topic -> topic.firstDeliveries = 0);
     if (score(stats) < 0) {
       leftAt.put(peer, now);
@@ -66,7 +66,7 @@ final class PeerScores {
     }
   }
 
-  /** Counts broken rules (P7). */
+  /** Counts protocol violations (P7). */
   void misbehaved(PeerId peer, int times) {
     PeerStats stats = peers.get(peer);
     if (stats != null) {
@@ -90,10 +90,11 @@ final class PeerScores {
     return Math.min(topics, config.topicScoreCap()) + config.behaviourWeight() * excess * excess;
   }
 
-  /** Lets the counters decay if an interval is over, and drops old scores of disconnected peers. */
+  /** Decays the counters once per interval, and drops the expired scores of disconnected peers. */
   void decay(Instant now) {
     Instant due = nextDecay == null ? now.plus(config.decayInterval()) : nextDecay;
-    // One step is enough after a long pause: a late heartbeat must not change scores further.
+    // Decay only once, even if several intervals have passed, so that a late heartbeat has no extra
+    // effect on scores.
     if (!due.isAfter(now)) {
       peers.values().forEach(this::decay);
       due = now.plus(config.decayInterval());
@@ -115,7 +116,7 @@ final class PeerScores {
     return next < config.decayToZero() ? 0 : next;
   }
 
-  /** Drops the scores of disconnected peers that are too old or too many. */
+  /** Drops the retained scores of disconnected peers that have expired or exceed the limit. */
   private void dropDisconnected(Instant now) {
     Instant oldest = now.minus(config.retainFor());
     while (leftAt.size() > config.maxRetain()
@@ -124,7 +125,7 @@ final class PeerScores {
     }
   }
 
-  /** Number of scores, of connected and disconnected peers. */
+  /** Returns the number of tracked peers, both connected and disconnected. */
   int size() {
     return peers.size();
   }

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** What the router knows of one connected peer. */
+/** The router's state for one connected peer. */
 final class PeerState {
 
   final PeerId id;
@@ -16,33 +16,38 @@ final class PeerState {
   /** Whether we dialled the peer. */
   final boolean outbound;
 
-  /** Topics that the peer has subscribed to, as far as the filter and the limit allow. */
+  /**
+   * The peer's subscriptions, excluding those rejected by the topic filter or the per-peer limit.
+   */
   final Set<String> topics = new LinkedHashSet<>();
 
-  /** Topics in whose mesh the peer was when our stream to it broke. */
+  /** The topics whose meshes contained the peer when our stream to it broke. */
   final Set<String> formerMeshes = new LinkedHashSet<>();
 
-  /** Ids that the peer has announced by IDONTWANT, each with the heartbeats that are left. */
+  /**
+   * Ids that the peer has sent in IDONTWANT, each mapped to the number of heartbeats until it
+   * expires.
+   */
   final Map<MessageId, Integer> unwanted = new LinkedHashMap<>();
 
   /** The protocol of our stream to the peer; null while there is none. */
   @Nullable ProtocolVersion version;
 
   /** Whether the peer has opened a stream to us before. */
-  boolean hasSpoken;
+  boolean hasOpenedStream;
 
-  /** Whether the peer's next RPC is the first of a stream, which holds all its subscriptions. */
+  /** Whether the peer's next RPC is the first of a stream, which contains all its subscriptions. */
   boolean isHelloDue;
 
-  /** Whether a queue has lost messages for the peer since the last heartbeat. */
+  /** Whether messages for the peer were dropped from a full queue since the last heartbeat. */
   boolean isSlow;
 
-  /** Grows by one in each slow heartbeat and falls by one in each other. */
+  /** Incremented on each heartbeat in which the peer was slow, and decremented on all others. */
   int slowBeats;
 
   private final Map<Quota, Long> used = new EnumMap<>(Quota.class);
 
-  /** What a peer can use up to a limit in one heartbeat. */
+  /** The resources that are limited per peer and heartbeat. */
   enum Quota {
     IHAVE_ENTRIES,
     REQUESTED_IDS,
@@ -60,24 +65,24 @@ final class PeerState {
     return version != null;
   }
 
-  /** Whether our stream to the peer is open and has this protocol or a later one. */
+  /** Whether our stream to the peer is open and uses at least the given protocol version. */
   boolean speaks(ProtocolVersion least) {
     return version != null && version.compareTo(least) >= 0;
   }
 
-  /** What is left of a quota until the next heartbeat. */
+  /** Returns how much of a quota remains until the next heartbeat. */
   long left(Quota quota, long limit) {
     return limit - used.getOrDefault(quota, 0L);
   }
 
-  /** Uses up to {@code wanted} of a quota; returns how much was left for it. */
+  /** Consumes up to {@code wanted} units of a quota, and returns the amount granted. */
   int use(Quota quota, int wanted, long limit) {
     int granted = Math.clamp(left(quota, limit), 0, wanted);
     used.merge(quota, (long) granted, Long::sum);
     return granted;
   }
 
-  /** Starts a new heartbeat. */
+  /** Resets the quotas and ages the counters. Called on each heartbeat. */
   void beat() {
     used.clear();
     slowBeats = isSlow ? slowBeats + 1 : Math.max(0, slowBeats - 1);

@@ -10,16 +10,20 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The messages that are being validated, each with all peers that have sent the same bytes.
+ * Tracks the messages that are being validated, each with all peers that sent an identical copy.
  *
- * <p>Other bytes under the same id are kept as rivals, a few per message and one per sender. If the
- * first bytes prove forged, the real message may be among them.
+ * <p>A different message with the same id is kept as a <em>rival</em>, up to a few per id and one
+ * per sender. If the first message turns out to be forged, one of the rivals may be the genuine
+ * one.
  */
 final class PendingValidations {
 
   private static final int MAX_RIVALS = 8;
 
-  /** One sender may cause this part of all validations, so that a flood leaves room for others. */
+  /**
+   * Each sender is limited to {@code 1 / SHARES} of all validations, so that a flood cannot starve
+   * other senders.
+   */
   private static final int SHARES = 4;
 
   private final int maxMessages;
@@ -34,7 +38,7 @@ final class PendingValidations {
     this.maxBytes = maxBytes;
   }
 
-  /** Starts a validation; false if there are too many, and nothing has changed. */
+  /** Starts a validation. Returns false, without side effects, if a limit has been reached. */
   boolean begin(GossipMessage message, PeerId from) {
     Path path = new Path(from, message.author());
     if (entries.size() >= maxMessages || bytes + message.size() > maxBytes || !hasShare(path)) {
@@ -50,15 +54,18 @@ final class PendingValidations {
   }
 
   /**
-   * Whether the author has fewer validations than are free in the sender's share. One author alone
-   * gets half of the share; several greedy ones leave a part for others.
+   * Whether the message's author may start another validation within the sender's share. The author
+   * must be using fewer validations than the share has left. One author can thus use at most half
+   * of the share, and even several busy authors leave some capacity for others.
    */
   private boolean hasShare(Path path) {
     int free = Math.max(1, maxMessages / SHARES) - bySender.getOrDefault(path.from, 0);
     return free > byPath.getOrDefault(path, 0);
   }
 
-  /** Adds a further message with the id of one under validation; false if there is none. */
+  /**
+   * Attaches a message to the pending validation with the same id. Returns false if there is none.
+   */
   boolean join(GossipMessage message, PeerId from) {
     Validation entry = entries.get(message.id());
     if (entry == null) {
@@ -75,7 +82,10 @@ final class PendingValidations {
     return true;
   }
 
-  /** Ends the validation of exactly this message; empty if it is not under validation. */
+  /**
+   * Ends the validation of the message with these exact bytes. Returns empty if it is not being
+   * validated.
+   */
   Optional<Validation> end(GossipMessage message) {
     Validation entry = entries.get(message.id());
     if (entry == null || !entry.message.sameBytes(message)) {
@@ -100,14 +110,14 @@ final class PendingValidations {
     return bytes;
   }
 
-  /** A message with the id of another one. */
+  /** A message that has the same id as the one being validated, but different content. */
   record Rival(GossipMessage message, PeerId from) {}
 
   /**
    * A message and its senders.
    *
    * @param senders the peers that sent these same bytes, in the order of arrival
-   * @param rivals other bytes under the same id, in the order of arrival
+   * @param rivals the different messages with the same id, in the order of arrival
    */
   record Validation(GossipMessage message, Set<PeerId> senders, List<Rival> rivals) {
 

@@ -4,11 +4,11 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/** The protocol negotiated with a peer, which decides what may be sent to it. */
+/** The protocol negotiated with a peer, which determines what may be sent to it. */
 public enum ProtocolVersion {
   /** Mesh, IHAVE and IWANT. */
   V1_0("/meshsub/1.0.0"),
-  /** Adds back-off in PRUNE, scores and peer exchange. */
+  /** Adds PRUNE backoff, peer scoring and peer exchange. */
   V1_1("/meshsub/1.1.0"),
   /** Adds IDONTWANT. */
   V1_2("/meshsub/1.2.0");
@@ -19,7 +19,7 @@ public enum ProtocolVersion {
     this.protocolId = protocolId;
   }
 
-  /** The id under which the version is negotiated. */
+  /** The protocol id that is used to negotiate this version. */
   public String protocolId() {
     return protocolId;
   }
@@ -29,7 +29,7 @@ public enum ProtocolVersion {
     return Arrays.stream(values()).map(ProtocolVersion::protocolId).toList().reversed();
   }
 
-  /** The version of a negotiated id. */
+  /** Returns the version for a negotiated protocol id. */
   public static Optional<ProtocolVersion> of(String protocolId) {
     return Arrays.stream(values()).filter(v -> v.protocolId.equals(protocolId)).findFirst();
   }

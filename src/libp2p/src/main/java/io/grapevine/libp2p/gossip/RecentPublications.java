@@ -7,8 +7,9 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * Own messages of the last moment. A new subscriber gets them too: between connecting and knowing
- * each other's topics a publication would otherwise reach no peer.
+ * Retains the messages that this peer has just published, so that they can be sent to new
+ * subscribers. Otherwise a message published after connecting, but before subscriptions are
+ * exchanged, would not reach any peer.
  */
 final class RecentPublications {
 

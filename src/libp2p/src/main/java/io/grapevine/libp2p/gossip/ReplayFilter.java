@@ -8,25 +8,26 @@ import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses messages whose sequence number their author has passed long ago, so that no message is
- * accepted a second time after the seen cache has forgotten it.
+ * Rejects messages with an outdated sequence number, so that a message cannot be replayed after it
+ * has left the seen cache.
  *
- * <p>Time is cut into intervals of half the seen cache's time. A number must be above the highest
- * one accepted before the previous interval began. So whatever the seen cache has forgotten is
- * refused, and a message younger than one interval never is: messages may arrive out of order.
- * Numbers are compared as unsigned. Only valid messages count, or a forger could silence an author.
+ * <p>Time is divided into intervals of half the seen cache's TTL. A sequence number must be greater
+ * than the highest one accepted before the previous interval started. Thus every message that has
+ * expired from the seen cache is rejected, while messages that are reordered by less than one
+ * interval are still accepted. Numbers are compared as unsigned. Only valid messages are recorded,
+ * because a forger could otherwise block an author by sending a high number.
  */
 final class ReplayFilter {
 
   private final Duration interval;
   private final int maxAuthors;
 
-  /** In the order of the last accepted message. */
+  /** The authors, least recently active first. */
   private final SequencedMap<PeerId, Author> authors = new LinkedHashMap<>();
 
   /**
-   * @param seenFor how long the seen cache remembers
-   * @param maxAuthors the maximum number of authors remembered; the one silent for longest is
+   * @param seenFor the TTL of the seen cache
+   * @param maxAuthors the maximum number of authors remembered; the least recently active one is
    *     dropped first
    */
   ReplayFilter(Duration seenFor, int maxAuthors) {
@@ -34,7 +35,7 @@ final class ReplayFilter {
     this.maxAuthors = maxAuthors;
   }
 
-  /** Whether the author may still use the number. */
+  /** Whether the sequence number is recent enough to be accepted from this author. */
   boolean allows(PeerId peer, long seqno, Instant now) {
     Author author = authors.get(peer);
     if (author == null) {
@@ -61,9 +62,10 @@ final class ReplayFilter {
   }
 
   /**
-   * Forgets the numbers of a peer that connects. If it was restarted after its clock was set back,
-   * its numbers begin below the last ones, and all its messages would be refused until the clock is
-   * there again. Old ones may pass once more for a moment.
+   * Resets the sequence numbers of a peer when it connects. If the peer restarted after its clock
+   * was set back, its new numbers are lower than the old ones, and all its messages would be
+   * rejected until the clock catches up. The trade-off is that old messages can briefly be
+   * replayed.
    */
   void connected(PeerId peer) {
     authors.remove(peer);
@@ -76,10 +78,13 @@ final class ReplayFilter {
   private static final class Author {
     private long highest;
 
-    /** The highest number when the current interval began. */
+    /** The highest sequence number at the start of the current interval. */
     private @Nullable Long highestBefore;
 
-    /** The highest number when the previous interval began; smaller ones are refused. */
+    /**
+     * The highest sequence number at the start of the previous interval. Lower numbers are
+     * rejected.
+     */
     private @Nullable Long floor;
 
     private Instant intervalStart;
@@ -89,7 +94,10 @@ final class ReplayFilter {
       intervalStart = now;
     }
 
-    /** Starts the intervals that are due. After two of them, nothing is younger than the floor. */
+    /**
+     * Advances to the current interval. After two or more intervals, the floor is the highest
+     * number seen.
+     */
     void advance(Duration length, Instant now) {
       Instant end = intervalStart.plus(length);
       if (end.isAfter(now)) {

@@ -12,7 +12,10 @@ import java.util.Map;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 
-/** What the parts of a router share, and the effects of the event that is being handled. */
+/**
+ * The state shared by the router's components, including the effects collected for the current
+ * event.
+ */
 final class RouterState {
 
   final PeerId self;
@@ -23,7 +26,7 @@ final class RouterState {
   /** One mesh for each topic that this peer has subscribed to. */
   final Map<String, Mesh> meshes = new LinkedHashMap<>();
 
-  /** Heartbeats so far. */
+  /** Number of heartbeats so far. */
   long beats;
 
   final MessageCache cache;
@@ -60,7 +63,7 @@ final class RouterState {
     return scores.score(peer.id);
   }
 
-  /** Peers that have subscribed to the topic, can be sent to and meet the condition. */
+  /** Returns the topic's subscribers that have an open stream from us and match the condition. */
   List<PeerState> subscribers(String topic, Predicate<PeerState> condition) {
     List<PeerState> found = new ArrayList<>();
     for (PeerState peer : peers.values()) {
@@ -81,7 +84,10 @@ final class RouterState {
     return shuffled.size() <= count ? shuffled : shuffled.subList(0, count);
   }
 
-  /** Collects control for a peer. All control of one event becomes one RPC. */
+  /**
+   * Returns the builder of control messages for a peer. All control messages caused by one event
+   * are sent as one RPC.
+   */
   Rpc.Builder control(PeerId peer) {
     return controls.computeIfAbsent(peer, _ -> new Rpc.Builder());
   }
@@ -96,7 +102,10 @@ final class RouterState {
     count(counter, topic, 1);
   }
 
-  /** Counts under the topic if this peer has subscribed to it: others choose any name. */
+  /**
+   * Increments a counter. The topic label is used only for subscribed topics, because remote peers
+   * can choose arbitrary names.
+   */
   void count(GossipCounter counter, String topic, int times) {
     if (times > 0) {
       effects.add(new Effect.Count(counter, meshes.containsKey(topic) ? topic : "", times));
@@ -107,7 +116,7 @@ final class RouterState {
     effects.add(effect);
   }
 
-  /** Returns and clears the effects, control first. */
+  /** Returns and clears the collected effects, with control messages first. */
   List<Effect> takeEffects() {
     if (controls.isEmpty() && effects.isEmpty()) {
       return List.of();

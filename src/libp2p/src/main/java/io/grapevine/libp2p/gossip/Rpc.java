@@ -8,12 +8,12 @@ import java.util.List;
  * One RPC, the only kind of frame on a pubsub stream.
  *
  * @param subscriptions the topics that the sender joins or leaves
- * @param messages the published messages, own or forwarded
+ * @param messages the messages that the sender publishes or forwards
  * @param ihaves the ids of messages that the sender offers
  * @param iwants the ids of messages that the sender requests
  * @param grafts the topics to whose mesh the sender has added the receiver
  * @param prunes the topics from whose mesh the sender has removed the receiver
- * @param idontwants the ids of messages that the sender has already
+ * @param idontwants the ids of messages that the sender already has
  */
 public record Rpc(
     List<Subscription> subscriptions,
@@ -46,7 +46,7 @@ public record Rpc(
   }
 
   /**
-   * The end of a membership.
+   * Notifies the receiver that it was removed from the topic's mesh.
    *
    * @param backoffSeconds how long the receiver must not send a GRAFT, an unsigned 64-bit number; 0
    *     when the field is absent

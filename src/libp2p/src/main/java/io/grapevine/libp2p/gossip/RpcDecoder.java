@@ -23,13 +23,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Reads an RPC. Entries are counted while they are read, so that a frame of the largest size cannot
- * turn into a million small objects. The generated parsers cannot count, so they read only the
- * entries that have no repeated field. Unknown fields are skipped.
+ * Decodes an RPC. Entries are counted during parsing, so that a maximum-size frame cannot expand
+ * into a million small objects. The generated parsers cannot enforce such limits, so they are used
+ * only for entries without repeated fields. Unknown fields are skipped.
  */
 public final class RpcDecoder {
 
-  /** Stands for a field that a control entry does not have. */
+  /** Placeholder for a field that a control entry does not have. */
   private static final int NONE = -1;
 
   private final CodedInputStream in;
@@ -45,7 +45,8 @@ public final class RpcDecoder {
   /**
    * Decodes one RPC.
    *
-   * @throws MalformedException if it is no RPC or exceeds a limit; the stream is then worthless
+   * @throws MalformedException if the bytes are not a valid RPC or exceed a limit; the stream must
+   *     then be reset
    */
   public static Rpc decode(byte[] encoded, RpcLimits limits) throws MalformedException {
     try {
@@ -131,7 +132,7 @@ public final class RpcDecoder {
 
   private void skip() throws IOException {
     if (!in.skipField(in.getLastTag())) {
-      throw new MalformedException("RPC ends a group that has not begun");
+      throw new MalformedException("RPC has an unmatched end-group tag");
     }
   }
 

@@ -13,30 +13,33 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Writes RPCs, split so that none exceeds the limit: an oversized first RPC makes the other side
- * close the stream, and the next stream would start with the same one. An entry is never split, but
- * a long list of ids becomes several entries.
+ * Encodes RPCs, splitting them to stay within the size limit. An oversized first RPC would make the
+ * remote close the stream, and the next stream would start with the same RPC. Entries are never
+ * split, but a long list of ids is spread over several entries.
  */
 public final class RpcEncoder {
 
   private static final byte PUBLISH_TAG =
       RpcFrame.MESSAGES_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
 
-  /** Tag and longest length around an id. */
-  private static final int WRAPPING = 6;
+  /** Maximum overhead per id in bytes: the field tag and the length. */
+  private static final int ID_OVERHEAD_BYTES = 6;
 
   private final int limit;
   private final List<byte[]> encoded = new ArrayList<>();
   private final RpcFrame.Builder frame = RpcFrame.newBuilder();
 
-  /** The sum of the sizes of the entries in the frame. Merging them never makes them larger. */
+  /**
+   * Total size of the entries in the current frame. This is an upper bound, since merging never
+   * makes entries larger.
+   */
   private int frameBytes;
 
   private RpcEncoder(int limit) {
     this.limit = limit;
   }
 
-  /** Returns the RPC in pieces, none of them empty or above the limit. */
+  /** Encodes the RPC as one or more non-empty frames, each within the size limit. */
   public static List<byte[]> encode(Rpc rpc, RpcLimits limits) {
     RpcEncoder encoder = new RpcEncoder(limits.maxRpcBytes());
     for (Rpc.Subscription subscription : rpc.subscriptions()) {
@@ -72,8 +75,9 @@ public final class RpcEncoder {
   }
 
   /**
-   * What precedes {@link GossipMessage#encoded()} when a message is sent alone: the frame's length,
-   * the field's tag, the message's length. So the message is not copied for each peer.
+   * Returns the header that precedes {@link GossipMessage#encoded()} in an RPC with a single
+   * message: frame length, field tag and message length. Writing it separately avoids copying the
+   * message for each peer.
    */
   public static byte[] frameHead(GossipMessage message) {
     int size = message.size();
@@ -85,24 +89,27 @@ public final class RpcEncoder {
     return head.array();
   }
 
-  /** Bytes of an RPC that holds only the message, without the frame's length. */
+  /**
+   * Returns the size in bytes of an RPC that contains only this message, excluding the length
+   * prefix.
+   */
   public static int rpcBytes(GossipMessage message) {
     return 1 + UnsignedVarint.sizeOf(message.size()) + message.size();
   }
 
-  /** Adds control entries, each with as many of the ids as fill half a frame. */
+  /** Adds the ids as control entries, each of which fills at most half a frame. */
   private void ids(List<MessageId> ids, BiConsumer<RpcControl.Builder, List<ByteString>> entry) {
     List<ByteString> batch = new ArrayList<>();
     int batchBytes = 0;
     for (MessageId id : ids) {
       ByteString value = ByteString.copyFrom(id.toBytes());
-      if (!batch.isEmpty() && batchBytes + value.size() + WRAPPING > limit / 2) {
+      if (!batch.isEmpty() && batchBytes + value.size() + ID_OVERHEAD_BYTES > limit / 2) {
         control(one -> entry.accept(one, batch));
         batch.clear();
         batchBytes = 0;
       }
       batch.add(value);
-      batchBytes += value.size() + WRAPPING;
+      batchBytes += value.size() + ID_OVERHEAD_BYTES;
     }
     if (!batch.isEmpty()) {
       control(one -> entry.accept(one, batch));
@@ -113,7 +120,10 @@ public final class RpcEncoder {
     add(one -> entry.accept(one.getControlBuilder()));
   }
 
-  /** Builds an RPC of one entry, and merges it into the frame, or into the next if this is full. */
+  /**
+   * Builds a single-entry RPC and merges it into the current frame, starting a new frame if it does
+   * not fit.
+   */
   private void add(Consumer<RpcFrame.Builder> entry) {
     RpcFrame.Builder builder = RpcFrame.newBuilder();
     entry.accept(builder);

@@ -5,15 +5,13 @@ import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 
-/**
- * The ids of known messages with the times of their first copies, by which duplicates are found.
- */
+/** Detects duplicates by remembering each message id with the time at which it was first seen. */
 final class SeenCache {
 
   private final Duration ttl;
   private final int capacity;
 
-  /** Insertion order is the order of age. */
+  /** The ids, oldest first. */
   private final SequencedMap<MessageId, Instant> seen = new LinkedHashMap<>();
 
   /**
@@ -24,7 +22,10 @@ final class SeenCache {
     this.capacity = capacity;
   }
 
-  /** Adds an id; false if it was known. A repeated id does not live longer. */
+  /**
+   * Adds an id, and returns false if it was already present. Adding it again does not extend its
+   * TTL.
+   */
   boolean add(MessageId id, Instant now) {
     expire(now);
     if (seen.putIfAbsent(id, now) != null) {
@@ -36,7 +37,7 @@ final class SeenCache {
     return true;
   }
 
-  /** Whether the id was seen, unless that is too long ago. */
+  /** Whether the id was seen within the TTL. */
   boolean contains(MessageId id, Instant now) {
     Instant since = seen.get(id);
     return since != null && isAlive(since, now);

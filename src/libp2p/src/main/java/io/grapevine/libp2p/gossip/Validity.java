@@ -4,10 +4,13 @@ package io.grapevine.libp2p.gossip;
 public enum Validity {
   /** Signed by its author and accepted; it is forwarded. */
   VALID,
-  /** Signed by its author and not wanted; no penalty. */
+  /** Correctly signed, but dropped without a penalty. */
   IGNORED,
   /** Signed by its author and invalid by the topic's rules; all its senders are penalised. */
   REJECTED,
-  /** Not signed by its author; the id is free again for the real message. */
+  /**
+   * The signature is invalid. The id is removed from the seen cache, so that the genuine message
+   * can still be accepted.
+   */
   FORGED
 }

@@ -15,7 +15,7 @@
  *   <li>{@link io.grapevine.libp2p.gossip.config.GossipConfig}: all settings
  * </ul>
  *
- * <p>Letters such as D or P4 are those of the specification (libp2p specs, "pubsub/gossipsub").
+ * <p>Symbols such as D or P4 are defined in the specification (libp2p specs, "pubsub/gossipsub").
  */
 @NullMarked
 package io.grapevine.libp2p.gossip;

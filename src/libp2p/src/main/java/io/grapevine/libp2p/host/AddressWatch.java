@@ -10,9 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notices when the machine gets or loses an address. TCP does not: its connections just fall
- * silent. Those whose address is gone are closed. The others may have lost their route, and have to
- * answer a ping. For one thread.
+ * Detects when the machine gains or loses an IP address, which TCP does not report: the connections
+ * just stop receiving data. Connections whose local address has disappeared are closed. The others
+ * may have lost their route, so they are probed with a ping. Not thread-safe.
  */
 final class AddressWatch {
   private static final Logger LOG = LoggerFactory.getLogger(AddressWatch.class);
@@ -64,7 +64,7 @@ final class AddressWatch {
       if (before.contains(local) && !after.contains(local)) {
         link.connection().abort();
       } else if (!link.isRelayed() && !local.isLoopbackAddress()) {
-        link.connection().doubt();
+        link.connection().probe();
       }
     }
   }

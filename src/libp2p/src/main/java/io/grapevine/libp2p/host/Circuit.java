@@ -14,9 +14,9 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 
-/** A stream to a relay that carries a connection with a peer behind it. */
+/** A stream to a relay, used as the transport for a connection to a peer behind that relay. */
 final class Circuit implements RawConnection {
-  /** The connection on top has time-outs of its own. */
+  /** Effectively no timeout, because the connection that runs over the circuit has its own. */
   private static final Duration UNLIMITED = Duration.ofDays(365);
 
   private final Stream stream;
@@ -32,12 +32,12 @@ final class Circuit implements RawConnection {
     stream.writeTimeout(UNLIMITED);
   }
 
-  /** The relay that an address leads through; empty for any other address. */
+  /** Returns the relay's peer id if this is a circuit address, and empty otherwise. */
   static Optional<PeerId> relayOf(Multiaddr address) {
     return address.relay().flatMap(PeerId::at);
   }
 
-  /** The address of the peers behind the other end of a connection. */
+  /** Returns the circuit address for reaching peers through the given relay. */
   static Multiaddr through(PeerLink relay) {
     return relay.address().circuit(relay.peer().toMultihash());
   }

@@ -1,11 +1,14 @@
 package io.grapevine.libp2p.host;
 
-/** How a connection came about. */
+/** How a connection was established. */
 public enum ConnectionPath {
   /** One end dialled an address at which the other listens. */
   DIRECT,
-  /** Both ends dialled each other through their NATs at once. Its address takes no other dial. */
+  /**
+   * Both ends dialled each other simultaneously through their NATs (hole punching). The remote
+   * address cannot be used for other dials.
+   */
   PUNCHED,
-  /** A third peer passes the encrypted bytes on. */
+  /** A third peer relays the encrypted bytes. */
   RELAYED,
 }

@@ -4,14 +4,14 @@ import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
 
 /**
- * One connection at one moment.
+ * A snapshot of one connection.
  *
- * @param peer the proven identity of the other end
- * @param address the address of the other end, without its peer id; of an inbound connection an
- *     ephemeral one
+ * @param peer the authenticated id of the remote peer
+ * @param address the remote address without a peer id; its port is ephemeral for an inbound
+ *     connection
  * @param outbound whether this host dialled
- * @param agent the name that the peer gives its software; empty if unknown
- * @param path how the connection came about
+ * @param agent the agent version that the peer reports; empty if unknown
+ * @param path how the connection was established
  */
 public record ConnectionSnapshot(
     PeerId peer, Multiaddr address, boolean outbound, String agent, ConnectionPath path) {}

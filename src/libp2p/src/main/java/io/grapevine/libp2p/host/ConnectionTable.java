@@ -16,9 +16,9 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * All connections, by peer. Events of a peer are queued in the order of the changes, because that
- * happens under the lock of the table. Queries need no lock, so a listener may make them while the
- * queue is full.
+ * All connections, by peer. Events are queued while the table's lock is held, so they are in the
+ * same order as the changes. Queries do not take the lock, so a listener can call them without
+ * deadlock while the event queue is full.
  */
 final class ConnectionTable {
   private final Map<PeerId, List<PeerLink>> linksByPeer = new ConcurrentHashMap<>();
@@ -33,7 +33,7 @@ final class ConnectionTable {
     this.events = events;
   }
 
-  /** Sets the action for each connection that has started. */
+  /** Sets the callback that is invoked after each connection has started. */
   void onStarted(Consumer<PeerLink> action) {
     whenStarted = action;
   }
@@ -42,7 +42,7 @@ final class ConnectionTable {
     whenStarted.accept(link);
   }
 
-  /** Adds a connection; false if the host is closing. */
+  /** Adds a connection. Returns false if the host is closing. */
   synchronized boolean add(PeerLink link) {
     if (closed) {
       return false;
@@ -57,7 +57,7 @@ final class ConnectionTable {
     return true;
   }
 
-  /** Removes a connection; false if it was not there. */
+  /** Removes a connection. Returns false if it was not in the table. */
   synchronized boolean remove(PeerLink link) {
     List<PeerLink> links = new ArrayList<>(links(link.peer()));
     if (!links.remove(link)) {
@@ -73,7 +73,10 @@ final class ConnectionTable {
     return true;
   }
 
-  /** Publishes what Identify has reported about a peer that is still connected, if it is new. */
+  /**
+   * Notifies listeners of an Identify result, if the peer is still connected and the result has
+   * changed.
+   */
   synchronized void identified(PeerId peer, Set<String> protocols, List<Multiaddr> stated) {
     if (!isConnected(peer)) {
       return;
@@ -100,8 +103,8 @@ final class ConnectionTable {
   }
 
   /**
-   * The connections of a peer, the best one for new streams first. Those that the peer may have
-   * lost, since it came again, are last.
+   * Returns a peer's connections, with the best one for new streams first. Connections that have
+   * been silent since the peer reconnected come last, because they may be dead.
    */
   List<PeerLink> forStreams(PeerId peer) {
     List<PeerLink> links = links(peer);
@@ -113,7 +116,7 @@ final class ConnectionTable {
         .toList();
   }
 
-  /** The best connection of a peer that needs no relay, if streams can be opened on it. */
+  /** Returns the best direct connection to a peer on which streams can be opened. */
   Optional<PeerLink> direct(PeerId peer) {
     return forStreams(peer).stream()
         .filter(link -> !link.isRelayed() && link.connection().usable())
@@ -138,7 +141,7 @@ final class ConnectionTable {
     return linksByPeer.containsKey(peer);
   }
 
-  /** Closes all connections with a peer in the background, with a goodbye. */
+  /** Gracefully closes all connections to a peer in the background. */
   List<Thread> disconnect(PeerId peer) {
     return links(peer).stream()
         .map(link -> Thread.ofVirtual().name("libp2p-goodbye").start(link.connection()::close))
@@ -146,9 +149,9 @@ final class ConnectionTable {
   }
 
   /**
-   * Accepts no further connections and closes all with a goodbye.
+   * Rejects further connections and gracefully closes the existing ones.
    *
-   * @param limit the longest wait for each connection
+   * @param limit the maximum time to wait for each connection
    */
   void close(Duration limit) {
     synchronized (this) {

@@ -34,8 +34,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Turns dialled and accepted sockets into connections, if the access list and the limits allow it,
- * and keeps them in the table until they end.
+ * Upgrades dialled and accepted sockets to connections, subject to the access list and the resource
+ * limits, and keeps them in the connection table until they close.
  */
 final class Connector implements ConnectionListener {
   private static final Logger LOG = LoggerFactory.getLogger(Connector.class);
@@ -65,13 +65,13 @@ final class Connector implements ConnectionListener {
     this.duplicate = duplicate;
   }
 
-  /** Opens the bytes of a connection; called again for each network key that is tried. */
+  /** Opens the raw connection. Called again for each network key that is tried. */
   @FunctionalInterface
   interface Opener {
     RawConnection open() throws IOException;
   }
 
-  /** One way to a peer. */
+  /** An address of a peer, together with the means of connecting to it. */
   record Route(Multiaddr address, ConnectionPath path, Opener opener) {}
 
   /** Upgrades an accepted socket in the background. */
@@ -118,7 +118,7 @@ final class Connector implements ConnectionListener {
     } catch (ForeignNetworkException e) {
       String keys = PreSharedKey.describe(network.keys());
       host.refusals().refused(HostRefusal.NETWORK_KEY, address + " does not use " + keys);
-      throw new DialException(Reason.FOREIGN_NETWORK, address + " has another key", e);
+      throw new DialException(Reason.FOREIGN_NETWORK, address + " uses a different network key", e);
     } catch (IOException | RuntimeException e) {
       host.refusals().failed(HostRefusal.HANDSHAKE_FAILED);
       throw new DialException(Reason.UPGRADE_FAILED, "handshake with " + address + " failed", e);
@@ -129,8 +129,9 @@ final class Connector implements ConnectionListener {
   }
 
   /**
-   * Dials a peer that dials this host at the same moment. Both sockets become one connection, whose
-   * ends have the roles that they have on the relayed one.
+   * Punches a hole by dialling a peer that is dialling this host at the same time. The TCP
+   * simultaneous open yields one connection, on which both ends keep the roles that they have on
+   * the relayed connection.
    *
    * @param port the local port to dial from
    */
@@ -139,7 +140,8 @@ final class Connector implements ConnectionListener {
       throws IOException {
     InetAddress ip = address.ip().orElseThrow();
     Optional<PeerId> peer = Optional.of(relayed.peer());
-    // Dials of the peer's private addresses have just failed. The budget of the destination holds.
+    // Clear the peer's failure count, because the dials to its private addresses have just failed.
+    // The limit per destination still applies.
     policy.reached(relayed.peer(), relayed.connection().remote().getAddress());
     if (!policy.permits(peer, address, ip)) {
       throw new DialException(Reason.LIMIT, address + " was dialled too often");
@@ -161,8 +163,8 @@ final class Connector implements ConnectionListener {
   /**
    * Dials one address and adds the connection to the table.
    *
-   * @param decided a flag that is set by the first of several dials of the peer that succeeds; the
-   *     others stop
+   * @param decided a flag shared by concurrent dials to the peer. The first successful dial sets
+   *     it, and the others are then aborted
    */
   PeerLink dial(Optional<PeerId> peer, Multiaddr address, Deadline deadline, AtomicBoolean decided)
       throws IOException {
@@ -175,12 +177,15 @@ final class Connector implements ConnectionListener {
     MuxConnection connection = upgradeOutbound(peer, route, deadline);
     if (!decided.compareAndSet(false, true)) {
       connection.abort();
-      throw new DialException(Reason.CLOSED, "another address was faster than " + route.address());
+      throw new DialException(Reason.CLOSED, "another address connected before " + route.address());
     }
     return admit(connection, route.address(), route.path());
   }
 
-  /** Tries older network keys too: the peer may have been offline when the key was replaced. */
+  /**
+   * Upgrades an outbound connection, falling back to older network keys, because the peer may have
+   * been offline when the key was rotated.
+   */
   private MuxConnection upgradeOutbound(Optional<PeerId> peer, Route route, Deadline deadline)
       throws IOException {
     List<PreSharedKey> keys = network.keys();
@@ -228,17 +233,20 @@ final class Connector implements ConnectionListener {
     IOException last = new DialException(Reason.NO_ADDRESS, address + " does not resolve");
     for (InetAddress ip : resolve(address)) {
       if (!access.allows(ip)) {
-        last = new DialException(Reason.LIMIT, address + " is denied, or resolves to " + ip);
+        last =
+            new DialException(
+                Reason.LIMIT, address + " is denied by the access list; its IP address is " + ip);
         continue;
       }
       if (!policy.permits(peer, address, ip)) {
         last =
             new DialException(
-                Reason.LIMIT, address + " is in another network, or has failed too often");
+                Reason.LIMIT,
+                address + " is in another network, or dials to it have failed too often");
         continue;
       }
       try {
-        // A hole may be punched from the port of a connection to the internet.
+        // Make the local port of a connection to a public address reusable, for hole punching.
         return Sockets.connect(
             AddressScope.isPublic(ip) ? OptionalInt.of(0) : OptionalInt.empty(),
             new InetSocketAddress(ip, address.tcpPort().orElse(0)),
@@ -269,7 +277,7 @@ final class Connector implements ConnectionListener {
     if (peer.equals(host.self())) {
       duplicate.metOwnKey(connection, address);
       connection.abort();
-      throw new DialException(Reason.SELF, address + " is this peer itself");
+      throw new DialException(Reason.SELF, address + " is this peer's own address");
     }
     if (!access.allows(peer)) {
       host.refusals().refused(HostRefusal.GATED, peer);
@@ -280,7 +288,7 @@ final class Connector implements ConnectionListener {
         new PeerLink(
             connection, address.withoutPeer(), path, host.self(), reserve(connection, address));
     if (!link.isAdmittedBy(network)) {
-      // Not logged: a removed machine may try for days.
+      // Count the refusal without logging it, because a removed machine may keep trying for days.
       host.refusals().failed(HostRefusal.GATED);
       link.release();
       connection.abort();
@@ -329,7 +337,7 @@ final class Connector implements ConnectionListener {
               .refused(
                   HostRefusal.PROTOCOL_VIOLATION,
                   connection.remotePeer()
-                      + " broke the protocol of its connection: "
+                      + " violated the connection protocol: "
                       + reason.detail());
       case UNRESPONSIVE ->
           host.refusals()

@@ -4,13 +4,13 @@ import io.grapevine.libp2p.transport.DeadlineInput;
 import io.grapevine.libp2p.transport.MuxStream;
 import java.time.Duration;
 
-/** A moment on the monotonic clock by which several steps must be done together. */
+/** A deadline on the monotonic clock, shared by several consecutive steps. */
 record Deadline(long nanoTime) {
   static Deadline after(Duration time) {
     return new Deadline(System.nanoTime() + time.toNanos());
   }
 
-  /** Time left, zero when it is over. */
+  /** Returns the remaining time, or zero if the deadline has passed. */
   Duration left() {
     return Duration.ofNanos(Math.max(0, nanoTime - System.nanoTime()));
   }
@@ -19,7 +19,7 @@ record Deadline(long nanoTime) {
     return nanoTime - System.nanoTime() <= 0;
   }
 
-  /** The input of a stream for as long as there is time left. */
+  /** Wraps the stream's input so that reads time out at this deadline. */
   DeadlineInput limit(MuxStream stream) {
     return new DeadlineInput(stream.input(), nanoTime, stream::readTimeout);
   }
@@ -28,7 +28,7 @@ record Deadline(long nanoTime) {
     return new DeadlineInput(stream.input(), nanoTime, stream::readTimeout);
   }
 
-  /** The time left, or {@code time} if that is less. */
+  /** Returns the smaller of {@code time} and the remaining time. */
   Duration atMost(Duration time) {
     Duration left = left();
     return left.compareTo(time) < 0 ? left : time;

@@ -7,23 +7,23 @@ import org.jspecify.annotations.Nullable;
 public final class DialException extends IOException {
   /** Why the dial failed. */
   public enum Reason {
-    /** No address of the peer is known, or none that this host can dial. */
+    /** No dialable address is known for the peer. */
     NO_ADDRESS,
-    /** Time ran out. */
+    /** The dial timed out. */
     TIMEOUT,
-    /** No peer listens there, or the network refused. */
+    /** The connection was refused, or the network is unreachable. */
     REFUSED,
     /** The address leads to this host itself, or to another process with its key. */
     SELF,
-    /** Another peer than the dialled one answered. */
+    /** A different peer than the expected one answered. */
     IDENTITY_MISMATCH,
-    /** The peer is reached but does not speak any of the protocols. */
+    /** The peer was reached but does not support any of the protocols. */
     PROTOCOL_UNSUPPORTED,
-    /** A limit of this host, or its access list, forbids it. */
+    /** A resource limit or the access list of this host prevented the dial. */
     LIMIT,
-    /** This host or the connection was closed meanwhile. */
+    /** This host or the connection has been closed. */
     CLOSED,
-    /** The peer has another network key, or one of the two has none. */
+    /** The peer has a different network key, or only one side has a key. */
     FOREIGN_NETWORK,
     /** The peer answered but the handshake failed. */
     UPGRADE_FAILED,

@@ -19,21 +19,23 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits dials of addresses that other peers have stated. A peer can state the address of a third
- * party and so make this host connect there. Hence an address must be in the scope of this host,
- * and there is a budget for each destination, for each peer that states addresses, and for all
- * destinations where no peer was ever met. The policy checks the IP address that is dialled next,
- * so a name cannot resolve to another one after the check. Safe for use by many threads.
+ * Rate-limits dials to addresses that other peers have advertised. A malicious peer could advertise
+ * a third party's address to make this host connect there. Therefore the address must be within
+ * this host's {@code AddressScope}, and there are budgets per destination, per peer, and for all
+ * destinations at which no peer has been reached before. The policy checks the resolved IP address
+ * that is about to be dialled, which prevents DNS rebinding. Thread-safe.
  */
 final class DialPolicy {
-  /** Dials in a row that may fail, of one peer and at one destination, before there are pauses. */
+  /** Number of consecutive failed dials per peer and per destination before a backoff applies. */
   static final int FAILURES_FREE = 8;
 
-  /** Dials per minute to destinations where no peer was met. */
-  static final int STRANGERS_PER_MINUTE = 60;
+  /**
+   * Maximum number of dials per minute to destinations at which no peer has been reached before.
+   */
+  static final int NEW_DESTINATIONS_PER_MINUTE = 60;
 
-  private static final long FIRST_PAUSE = Duration.ofSeconds(5).toNanos();
-  private static final long LONGEST_PAUSE = Duration.ofMinutes(1).toNanos();
+  private static final long INITIAL_BACKOFF = Duration.ofSeconds(5).toNanos();
+  private static final long MAX_BACKOFF = Duration.ofMinutes(1).toNanos();
   private static final long MINUTE = Duration.ofMinutes(1).toNanos();
   private static final int MAX_DOUBLINGS = 4;
   private static final int MAX_REMEMBERED = 4_096;
@@ -42,20 +44,20 @@ final class DialPolicy {
   private final Supplier<List<Multiaddr>> own;
   private final LongSupplier nanoTime;
 
-  /** By peer and by destination, since the last success. */
+  /** The failures since the last success, keyed both by peer and by destination. */
   private final SequencedMap<Object, Failures> failures = new LinkedHashMap<>();
 
-  private final SequencedSet<SourceAddress> met = new LinkedHashSet<>();
-  private final Deque<Long> strangers = new ArrayDeque<>();
+  private final SequencedSet<SourceAddress> knownDestinations = new LinkedHashSet<>();
+  private final Deque<Long> newDestinationDials = new ArrayDeque<>();
 
   /**
-   * @param count the number of dials that have not succeeded, running ones included
+   * @param count the number of dials that have not succeeded, including those in progress
    * @param until the time before which no dial is allowed
    */
   private record Failures(int count, long until) {}
 
   /**
-   * @param store the peer store, which knows which addresses the owner of this host named
+   * @param store the peer store, which knows which addresses the application has supplied
    * @param own the addresses that this host announces
    */
   DialPolicy(PeerStore store, Supplier<List<Multiaddr>> own, LongSupplier nanoTime) {
@@ -65,10 +67,10 @@ final class DialPolicy {
   }
 
   /**
-   * Whether to dial now; if so, the dial counts.
+   * Whether the dial is allowed now. If so, it is charged to the budgets.
    *
-   * @param peer the peer that is expected there; empty if the owner of this host named the address
-   * @param stated the address as it was stated, perhaps a name
+   * @param peer the peer expected at the address; empty if the application supplied the address
+   * @param stated the address as it was advertised, which may be a DNS name
    * @param ip the IP address to which the stated address resolves
    */
   boolean permits(Optional<PeerId> peer, Multiaddr stated, InetAddress ip) {
@@ -79,19 +81,19 @@ final class DialPolicy {
     if (!AddressScope.of(ours).admits(Multiaddr.ofTcp(ip, stated.tcpPort().orElse(0)))) {
       return false;
     }
-    // Peers on one machine, for trying things out.
+    // Exempt peers on the same machine, which is common in local testing.
     boolean isThisMachine =
         ip.isLoopbackAddress()
             && ours.stream().anyMatch(address -> address.ip().filter(ip::equals).isPresent());
-    return isThisMachine || take(peer.get(), SourceAddress.of(ip));
+    return isThisMachine || tryAcquire(peer.get(), SourceAddress.of(ip));
   }
 
-  private synchronized boolean take(PeerId peer, SourceAddress destination) {
+  private synchronized boolean tryAcquire(PeerId peer, SourceAddress destination) {
     long now = nanoTime.getAsLong();
-    if (isPaused(peer, now) || isPaused(destination, now)) {
+    if (isBackingOff(peer, now) || isBackingOff(destination, now)) {
       return false;
     }
-    if (!met.contains(destination) && !takeStranger(now)) {
+    if (!knownDestinations.contains(destination) && !tryAcquireNewDestination(now)) {
       return false;
     }
     count(peer, now);
@@ -99,42 +101,42 @@ final class DialPolicy {
     return true;
   }
 
-  private boolean isPaused(Object key, long now) {
+  private boolean isBackingOff(Object key, long now) {
     Failures known = failures.get(key);
     return known != null && known.count >= FAILURES_FREE && known.until - now > 0;
   }
 
-  private boolean takeStranger(long now) {
-    while (!strangers.isEmpty() && now - strangers.getFirst() > MINUTE) {
-      strangers.removeFirst();
+  private boolean tryAcquireNewDestination(long now) {
+    while (!newDestinationDials.isEmpty() && now - newDestinationDials.getFirst() > MINUTE) {
+      newDestinationDials.removeFirst();
     }
-    return strangers.size() < STRANGERS_PER_MINUTE && strangers.add(now);
+    return newDestinationDials.size() < NEW_DESTINATIONS_PER_MINUTE && newDestinationDials.add(now);
   }
 
   private void count(Object key, long now) {
     @Nullable Failures before = failures.remove(key);
     int count = before == null ? 1 : before.count + 1;
     int doublings = Math.clamp((long) count - FAILURES_FREE, 0, MAX_DOUBLINGS);
-    long pause = Math.min(FIRST_PAUSE << doublings, LONGEST_PAUSE);
-    failures.putLast(key, new Failures(count, now + pause));
+    long backoff = Math.min(INITIAL_BACKOFF << doublings, MAX_BACKOFF);
+    failures.putLast(key, new Failures(count, now + backoff));
     if (failures.size() > MAX_REMEMBERED) {
       failures.pollFirstEntry();
     }
   }
 
-  /** This machine is in another network, so the former failures mean nothing. */
+  /** Clears all failures, which are no longer meaningful after a network change. */
   synchronized void forgetFailures() {
     failures.clear();
   }
 
-  /** A peer proved who it is on a connection with this address, dialled by either side. */
+  /** Records a successful handshake with a peer at this address, whichever side dialled. */
   synchronized void reached(PeerId peer, InetAddress ip) {
     SourceAddress place = SourceAddress.of(ip);
     failures.remove(peer);
     failures.remove(place);
-    met.addLast(place);
-    if (met.size() > MAX_REMEMBERED) {
-      met.removeFirst();
+    knownDestinations.addLast(place);
+    if (knownDestinations.size() > MAX_REMEMBERED) {
+      knownDestinations.removeFirst();
     }
   }
 }

@@ -25,12 +25,12 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Dials peers. Callers that dial the same peer at the same time share one dial. The addresses of a
- * peer are tried in order, each with a head start over the next; the first connection wins. Relays
- * are asked when the addresses have failed or take long.
+ * Dials peers. Concurrent callers that dial the same peer share one dial. A peer's addresses are
+ * tried in order with staggered starts, and the first connection wins. Relays are tried if the
+ * direct dials fail or are slow.
  */
 final class Dialer {
-  /** The head start of the addresses over the relays, in head starts of one address. */
+  /** Delay before relays are tried, as a multiple of the address stagger. */
   private static final int RELAY_DELAY = 3;
 
   private final Map<PeerId, RunningDial> pending = new ConcurrentHashMap<>();
@@ -39,10 +39,10 @@ final class Dialer {
   private final Semaphore dials;
   private volatile Optional<RelayClient> relays = Optional.empty();
 
-  /** Dials one address of a race. */
+  /** Dials one of several addresses that are raced against each other. */
   @FunctionalInterface
   interface AddressDial {
-    /** Sets {@code decided} if it is the first dial of the race that succeeds. */
+    /** Dials the address, and sets {@code decided} if this dial wins the race. */
     PeerLink run(Multiaddr address, Deadline deadline, AtomicBoolean decided) throws IOException;
   }
 
@@ -56,7 +56,10 @@ final class Dialer {
     relays = Optional.of(client);
   }
 
-  /** The preferred connection with the peer, dialled at its known addresses if there is none. */
+  /**
+   * Returns the preferred connection to the peer, dialling its known addresses if it is not
+   * connected.
+   */
   PeerLink dial(PeerId peer, Deadline deadline) throws IOException {
     Optional<PeerLink> connected = host.table().usable(peer);
     if (connected.isPresent()) {
@@ -75,12 +78,12 @@ final class Dialer {
       if (deadline.over() || running.addresses.containsAll(addresses)) {
         throw failed;
       }
-      // That dial began before the peer had its new address.
+      // The shared dial started before the peer's new address was known, so dial again.
       return dial(peer, deadline);
     }
   }
 
-  /** A dial that all callers share while it runs. */
+  /** A dial in progress, shared by all callers for the same peer. */
   private static final class RunningDial extends CompletableFuture<PeerLink> {
     private final List<Multiaddr> addresses;
 
@@ -89,7 +92,7 @@ final class Dialer {
     }
   }
 
-  /** Dials an address, whichever peer answers there. */
+  /** Dials an address and accepts whichever peer answers. */
   PeerLink dial(Multiaddr address, Deadline deadline) throws IOException {
     try (Permit _ = reserve()) {
       return direct(Optional.empty(), List.of(address), deadline);
@@ -103,7 +106,7 @@ final class Dialer {
     }
   }
 
-  /** Dials addresses in another way, each with a head start over the next. */
+  /** Races the addresses with the given dial function, starting them {@code stagger} apart. */
   PeerLink race(
       PeerId peer, List<Multiaddr> addresses, Duration stagger, Deadline deadline, AddressDial dial)
       throws IOException {
@@ -124,9 +127,10 @@ final class Dialer {
   }
 
   /**
-   * A relayed connection completes the result at once, and the direct dials go on to replace it.
+   * Dials both directly and through relays. A relayed connection completes {@code result}
+   * immediately, while the direct dials continue in order to replace it.
    */
-  private PeerLink anyWay(
+  private PeerLink dialDirectOrRelayed(
       PeerId peer, List<Multiaddr> known, Deadline deadline, CompletableFuture<PeerLink> result)
       throws IOException, InterruptedException {
     if (relays.isEmpty()) {
@@ -163,7 +167,7 @@ final class Dialer {
         }
         failed.addSuppressed(too);
         throw new DialException(
-            failed.reason(), failed.getMessage() + ", and no relay reaches it", failed);
+            failed.reason(), failed.getMessage() + ", and no relay can reach it", failed);
       }
     } finally {
       directEnded.countDown();
@@ -191,7 +195,9 @@ final class Dialer {
       // The peer may have dialled this host while this dial was waiting.
       Optional<PeerLink> connected = host.table().usable(peer);
       PeerLink link =
-          connected.isPresent() ? connected.get() : anyWay(peer, addresses, deadline, result);
+          connected.isPresent()
+              ? connected.get()
+              : dialDirectOrRelayed(peer, addresses, deadline, result);
       pending.remove(peer, result);
       result.complete(link);
     } catch (IOException | InterruptedException | RuntimeException e) {
@@ -215,14 +221,14 @@ final class Dialer {
       throw Sockets.interrupted(e);
     } catch (ExecutionException e) {
       if (e.getCause() instanceof DialException failure) {
-        // A new one per caller, so that each has its own stack trace.
+        // Create a new exception for each caller, so that each has its own stack trace.
         throw new DialException(failure.reason(), String.valueOf(failure.getMessage()), failure);
       }
       throw new DialException(Reason.UPGRADE_FAILED, "dialling " + peer + " failed", e.getCause());
     }
   }
 
-  /** Dials the addresses, each with a head start over the next, until one answers. */
+  /** Dials the addresses, starting them {@code stagger} apart, and returns the first connection. */
   private static PeerLink firstOf(
       Optional<PeerId> peer,
       List<Multiaddr> addresses,
@@ -273,7 +279,10 @@ final class Dialer {
     }
   }
 
-  /** Another peer that answered is the best reason, an address that was not dialled the worst. */
+  /**
+   * Ranks failures by how informative they are. An identity mismatch ranks highest, and a dial that
+   * a limit prevented ranks lowest.
+   */
   private static int weight(Throwable failure) {
     return switch (failure instanceof DialException known
         ? known.reason()

@@ -24,16 +24,21 @@ import org.slf4j.event.Level;
  * Detects another process with this host's key, for instance one with a copy of its files. The
  * process that started later is informed, so that it can stop.
  *
- * <p>Two such processes that connect with each other detect it in the handshake. A peer that is
- * connected with both asks the earlier one for a signed statement that names the later one, and
- * sends that to the later one. So only a holder of the key can stop a process. A statement cannot
- * be prepared in advance, since the later incarnation contains a random number.
+ * <p>If the two processes connect to each other, they detect the conflict during the handshake.
+ * Otherwise, a third peer that is connected to both asks the earlier process to sign a statement
+ * that identifies the later process, and forwards it to the later process. The signature ensures
+ * that only a holder of the key can stop a process. A statement cannot be signed in advance,
+ * because it contains the later process's {@link Incarnation}, which includes a random number.
  */
 final class DuplicateIdentity {
-  /** The request is a later incarnation of 16 bytes, the response a signed statement about both. */
+  /**
+   * Protocol for requesting a signed statement from the earlier process. The request contains the
+   * later process's encoded {@link Incarnation} (16 bytes). The response contains the incarnations
+   * of both processes.
+   */
   static final String ASK_ID = "/grapevine/incarnation/ask/1.0.0";
 
-  /** Carries the statement of an earlier incarnation to a later one. */
+  /** Protocol for delivering the earlier process's statement to the later process. */
   static final String TELL_ID = "/grapevine/incarnation/tell/1.0.0";
 
   private static final Logger LOG = LoggerFactory.getLogger(DuplicateIdentity.class);
@@ -42,7 +47,7 @@ final class DuplicateIdentity {
   private static final int MAX_STATEMENT_BYTES = 4096;
   private static final int STREAMS_PER_PEER = 2;
   private static final Duration LIMIT = Duration.ofSeconds(10);
-  private static final Duration WARNING_PAUSE = Duration.ofMinutes(1);
+  private static final Duration WARNING_INTERVAL = Duration.ofMinutes(1);
 
   private final HostContext host;
   private final Incarnation own;
@@ -59,12 +64,18 @@ final class DuplicateIdentity {
     host.protocols().register(new ProtocolBinding(TELL_ID, STREAMS_PER_PEER, this::receiveTell));
   }
 
-  /** Completes with the place of the other process once this one is proven to be the later. */
+  /**
+   * Returns a future that completes with the other process's location once this process is proven
+   * to have started later.
+   */
   CompletableFuture<String> found() {
     return found.copy();
   }
 
-  /** Handles a connection whose other end has this host's key: this process or another one. */
+  /**
+   * Handles a connection whose remote end has this host's key. The remote is either this process
+   * itself or a duplicate.
+   */
   void metOwnKey(MuxConnection connection, Multiaddr address) {
     connection
         .noise()
@@ -76,15 +87,18 @@ final class DuplicateIdentity {
                 found.complete("at " + address);
               } else {
                 LOG.warn(
-                    "Another process uses the key of this peer, {}, at {}. It started later and"
-                        + " will stop.",
+                    "Another process is using the key of this peer, {}, at {}. That process started"
+                        + " later and will stop.",
                     host.self(),
                     address);
               }
             });
   }
 
-  /** Checks whether a new connection leads to another process than the others with this peer. */
+  /**
+   * Checks whether a new connection leads to a different process than the peer's existing
+   * connections.
+   */
   void check(PeerLink added, OutboundStreams streams) {
     Optional<Incarnation> one = incarnation(added);
     for (PeerLink link : host.table().links(added.peer())) {
@@ -103,7 +117,10 @@ final class DuplicateIdentity {
     return link.connection().noise().incarnation();
   }
 
-  /** Fails if the earlier process has ended and only its connection is left. */
+  /**
+   * Obtains a signed statement from the earlier process and forwards it to the later one. Has no
+   * effect if the earlier process has exited and its connection is merely stale.
+   */
   private void introduce(PeerLink earlier, PeerLink later, OutboundStreams streams) {
     Deadline deadline = Deadline.after(LIMIT);
     try (Stream ask = streams.openOn(earlier, List.of(ASK_ID), deadline)) {
@@ -112,14 +129,15 @@ final class DuplicateIdentity {
       byte[] statement = LengthPrefixed.read(deadline.limit(ask), MAX_STATEMENT_BYTES);
       LOG.atLevel(mayWarn() ? Level.WARN : Level.DEBUG)
           .log(
-              "Two processes use the key of peer {}, at {} and at {}. The later one will stop.",
+              "Two processes are using the key of peer {}, at {} and at {}. The one that started"
+                  + " later will stop.",
               later.peer(),
               earlier.address(),
               later.address());
       try (Stream tell = streams.openOn(later, List.of(TELL_ID), deadline)) {
         tell.output().write(LengthPrefixed.frame(statement));
         tell.closeWrite();
-        // The remote ends its direction when it has read the statement.
+        // The remote half-closes the stream once it has read the statement.
         if (deadline.limit(tell).read() >= 0) {
           tell.reset();
         }
@@ -129,18 +147,18 @@ final class DuplicateIdentity {
     }
   }
 
-  /** Limits the warnings, since strangers can cause any number of them. */
+  /** Rate-limits the warning, because untrusted peers can trigger it at will. */
   private boolean mayWarn() {
     long now = System.nanoTime();
     long due = warningDue.get();
-    return now - due >= 0 && warningDue.compareAndSet(due, now + WARNING_PAUSE.toNanos());
+    return now - due >= 0 && warningDue.compareAndSet(due, now + WARNING_INTERVAL.toNanos());
   }
 
   private void answerAsk(Stream stream) throws IOException {
     Incarnation later =
         Incarnation.decode(Deadline.after(LIMIT).limit(stream).readNBytes(Incarnation.BYTES));
     if (later.compareTo(own) <= 0) {
-      throw new MalformedException("asked about an incarnation that is not later");
+      throw new MalformedException("the requested incarnation is not later than this one");
     }
     byte[] statement =
         ByteBuffer.allocate(2 * Incarnation.BYTES).put(own.encoded()).put(later.encoded()).array();
@@ -158,7 +176,7 @@ final class DuplicateIdentity {
     if (!statement.peerId().equals(host.self())
         || !Arrays.equals(statement.payloadType(), PAYLOAD_TYPE)
         || both.length != 2 * Incarnation.BYTES) {
-      throw new MalformedException("not a statement of an incarnation of this peer");
+      throw new MalformedException("invalid incarnation statement for this peer");
     }
     Incarnation earlier = Incarnation.decode(Arrays.copyOf(both, Incarnation.BYTES));
     Incarnation later =

@@ -23,14 +23,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replaces relayed connections by direct ones (libp2p specification "relay/DCUtR"). Each end first
- * dials the addresses of the other. Then the end that accepted the relayed connection arranges that
- * both dial at the same moment, so that each NAT takes the other's packet for an answer. The
- * relayed connection drains like any surplus one.
+ * Replaces relayed connections with direct ones (libp2p specification "relay/DCUtR"). Each end
+ * first dials the other's addresses. If that fails, the end that accepted the relayed connection
+ * coordinates a simultaneous dial from both ends, so that each NAT treats the incoming packet as a
+ * reply. The relayed connection is then drained like any redundant connection.
  *
- * <p>A hole is punched from the local port of a connection to the internet, whose other end has
- * reported the outer address of that port. Most NATs keep it for all destinations. The port at
- * which the host listens is not shared, since a second process could then bind it unnoticed.
+ * <p>The hole is punched from the local port of an existing connection to a public peer, which has
+ * reported that port's external address. Most NATs use the same mapping for all destinations. The
+ * listen port is not reused, since a second process could then bind it unnoticed.
  */
 final class HolePunch {
   static final String ID = "/libp2p/dcutr";
@@ -39,7 +39,10 @@ final class HolePunch {
   private static final int ATTEMPTS = 3;
   private static final Duration PLAIN_DIAL = Duration.ofSeconds(2);
 
-  /** Between these, the pause is the age of the relayed connection, so it doubles. */
+  /**
+   * Bounds of the retry delay. Within these bounds, the delay equals the age of the relayed
+   * connection, so it doubles with each retry.
+   */
   private static final long MIN_RETRY_SECONDS = 30;
 
   private static final long MAX_RETRY_SECONDS = 600;
@@ -53,10 +56,10 @@ final class HolePunch {
   private final Dialer dialer;
   private final OutboundStreams streams;
 
-  /** The next attempt for each relayed connection. For the thread of {@link #tick}. */
+  /** When the next attempt is due for each relayed connection. Accessed only by {@link #tick}. */
   private final Map<PeerLink, Deadline> due = new HashMap<>();
 
-  /** A local port, and the address that it has outside of the NAT. */
+  /** A local port and its external address on the NAT. */
   private record Hole(int port, Multiaddr outer) {}
 
   HolePunch(HostContext host, Connector connector, Dialer dialer, OutboundStreams streams) {
@@ -70,7 +73,10 @@ final class HolePunch {
     host.protocols().register(new ProtocolBinding(ID, ATTEMPTS, this::answer));
   }
 
-  /** Starts the attempts that are due: on the preferred connection only, so that one end leads. */
+  /**
+   * Starts the attempts that are due. Only a peer's preferred connection is considered, so that
+   * exactly one side initiates.
+   */
   void tick() {
     due.keySet().removeIf(link -> !link.connection().usable());
     for (PeerId peer : host.table().peers()) {
@@ -84,10 +90,10 @@ final class HolePunch {
           .filter(link -> !due.containsKey(link) || due.get(link).over())
           .forEach(
               link -> {
-                long pause =
+                long delay =
                     Math.clamp(
                         link.connection().age().toSeconds(), MIN_RETRY_SECONDS, MAX_RETRY_SECONDS);
-                due.put(link, Deadline.after(Duration.ofSeconds(pause)));
+                due.put(link, Deadline.after(Duration.ofSeconds(delay)));
                 Thread.ofVirtual().name("libp2p-hole-punch").start(() -> upgrade(link));
               });
     }
@@ -97,7 +103,7 @@ final class HolePunch {
     try {
       dialer.dialDirectly(link.peer(), Deadline.after(PLAIN_DIAL));
     } catch (IOException hidden) {
-      LOG.debug("{} takes no direct dial: {}", link.peer(), hidden.getMessage());
+      LOG.debug("{} cannot be dialled directly: {}", link.peer(), hidden.getMessage());
     }
     for (int attempt = 0; attempt < ATTEMPTS && leads(link); attempt++) {
       try {
@@ -139,7 +145,7 @@ final class HolePunch {
             .orElseThrow(
                 () ->
                     new ProtocolException(
-                        "only the end that accepted a relayed connection may lead"));
+                        "only the end that accepted a relayed connection may initiate"));
     Deadline deadline = Deadline.after(host.times().negotiation());
     List<Multiaddr> theirs = read(stream, CONNECT, deadline);
     List<Hole> ours = holes();
@@ -165,7 +171,9 @@ final class HolePunch {
                 link, ports.getOrDefault(family(address), 0), address, deadline, decided));
   }
 
-  /** One for IPv4 and one for IPv6 at most, of the latest connections. */
+  /**
+   * Returns the NAT mappings of the most recent public connections, at most one per address family.
+   */
   private List<Hole> holes() {
     Set<MultiaddrProtocol> families = EnumSet.noneOf(MultiaddrProtocol.class);
     return host.table().all().stream()
@@ -203,7 +211,8 @@ final class HolePunch {
     HolePunchMessage message = Protobuf.parse(HolePunchMessage.parser(), encoded);
     int type = message.getType();
     if (type != expected) {
-      throw new MalformedException("a hole punch has message " + type + " instead of " + expected);
+      throw new MalformedException(
+          "hole punch received message type " + type + " instead of " + expected);
     }
     List<byte[]> addresses =
         message.getAddressesList().stream().map(ByteString::toByteArray).toList();

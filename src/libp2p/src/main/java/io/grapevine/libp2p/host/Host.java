@@ -31,12 +31,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A libp2p host over TCP, Noise and Yamux: listens, dials, serves and opens streams. Safe for use
- * by many threads. Calls that take a duration block no longer than that.
+ * A libp2p host over TCP, Noise and Yamux. It listens for and dials connections, and serves and
+ * opens streams. Thread-safe. Methods that take a timeout block for no longer than that.
  *
- * <p>Two peers may dial each other at once. Then new streams use the connection that both ends
- * prefer, and the others are closed after a while. {@link HostConfig} limits what other peers can
- * make a host hold.
+ * <p>If two peers dial each other simultaneously, new streams use the connection that both ends
+ * prefer, and the other connections are closed after a while. {@link HostConfig} limits the
+ * resources that other peers can consume.
  */
 public final class Host implements Swarm {
   private static final Logger LOG = LoggerFactory.getLogger(Host.class);
@@ -106,14 +106,14 @@ public final class Host implements Swarm {
           duplicate.check(link, streams);
         });
     watchAddresses(policy);
-    relay(builder.access.judgesAddresses() ? Relaying.NONE : builder.relaying);
+    relay(builder.access.hasAddressRules() ? Relaying.NONE : builder.relaying);
   }
 
   private void watchAddresses(DialPolicy policy) {
     Runnable changed =
         () -> {
           own.expire();
-          // The listeners need the new addresses.
+          // Refresh the addresses before the listeners are notified.
           identify.tick(System.nanoTime());
           policy.forgetFailures();
           events.publish(PeerListener::addressesChanged);
@@ -137,19 +137,19 @@ public final class Host implements Swarm {
     }
   }
 
-  /** A host is made by {@code Host.builder().keyPair(...).build()}. */
+  /** Returns a new builder, as in {@code Host.builder().keyPair(...).build()}. */
   public static HostBuilder builder() {
     return new HostBuilder();
   }
 
   /**
-   * Binds the listen addresses and starts to serve.
+   * Binds the listen addresses and starts accepting connections.
    *
-   * @throws IOException if an address cannot be bound; the host is closed then
+   * @throws IOException if an address cannot be bound; the host is closed in that case
    */
   public synchronized void start() throws IOException {
     if (started || closed) {
-      throw new IllegalStateException("a host starts once");
+      throw new IllegalStateException("a host can only be started once");
     }
     started = true;
     events.start();
@@ -213,10 +213,10 @@ public final class Host implements Swarm {
   }
 
   /**
-   * Connects with a peer at addresses that another peer has stated. Dials of such addresses are
-   * limited, so that no peer can use this host to probe others.
+   * Connects to a peer at addresses that another peer has advertised. Dials to such addresses are
+   * rate-limited, so that no peer can use this host to probe third parties.
    *
-   * @throws DialException with the reason if it does not succeed
+   * @throws DialException if the connection cannot be established
    */
   public void connectStated(PeerId peer, List<Multiaddr> addresses, Duration timeout)
       throws IOException {
@@ -226,10 +226,10 @@ public final class Host implements Swarm {
   }
 
   /**
-   * Connects with the peer at an address. If the address ends in a peer id, that peer must answer.
+   * Connects to the peer at an address. If the address ends in a peer id, that peer must answer.
    *
    * @return the peer that answered
-   * @throws DialException with the reason if it does not succeed
+   * @throws DialException if the connection cannot be established
    */
   public PeerId connect(Multiaddr address, Duration timeout) throws IOException {
     checkOpen();
@@ -248,9 +248,9 @@ public final class Host implements Swarm {
   }
 
   /**
-   * Opens a stream like {@link #open}, but only on a connection that exists.
+   * Opens a stream like {@link #open}, but only on an existing connection.
    *
-   * @throws DialException with the reason if it does not succeed
+   * @throws DialException if the stream cannot be opened
    */
   public Stream openConnected(PeerId peer, List<String> protocolIds, Duration timeout)
       throws IOException {
@@ -271,7 +271,10 @@ public final class Host implements Swarm {
     return host.table().all();
   }
 
-  /** Memory for gossip that is being received or waits to be sent, shared by all peers. */
+  /**
+   * Returns the memory budget for gossip that is being received or is queued for sending. All peers
+   * share it.
+   */
   public ByteBudget gossipMemory() {
     return host.resources().gossip();
   }
@@ -281,7 +284,7 @@ public final class Host implements Swarm {
     return host.resources().limits();
   }
 
-  /** How much of the limits is used at this moment. */
+  /** Returns the current resource usage. */
   public ResourceSnapshot resources() {
     return host.resources().snapshot();
   }
@@ -291,12 +294,14 @@ public final class Host implements Swarm {
     return host.table().isConnected(peer);
   }
 
-  /** Whether a peer belongs to the private network; true for all if there is none. */
+  /**
+   * Whether a peer belongs to the private network. Always true if the host has no private network.
+   */
   public boolean isMember(PeerId peer) {
     return network.isMember(peer);
   }
 
-  /** Closes all connections with a peer in the background, with a goodbye. */
+  /** Gracefully closes all connections to a peer in the background. */
   public void disconnect(PeerId peer) {
     host.table().disconnect(peer);
   }
@@ -312,7 +317,7 @@ public final class Host implements Swarm {
   }
 
   /**
-   * Prefers peers: their connections are closed last when there are too many.
+   * Registers preferred peers, whose connections are trimmed last.
    *
    * @param peers a supplier of the preferred peers, called when connections are to be closed; must
    *     return quickly and not throw
@@ -322,8 +327,9 @@ public final class Host implements Swarm {
   }
 
   /**
-   * Completes when another process with the same key, which started before this one, is proven to
-   * run. The value says where, for an operator. This host should be closed then.
+   * Returns a future that completes when an older process with the same key is proven to be
+   * running. Its value describes that process's location for the operator. The caller should then
+   * close this host.
    */
   public CompletableFuture<String> duplicate() {
     return duplicate.found();
@@ -349,7 +355,7 @@ public final class Host implements Swarm {
     }
   }
 
-  /** Closes all connections with a goodbye, for which the config sets a time limit. */
+  /** Gracefully closes all connections, waiting up to the configured timeout. */
   @Override
   public void close() {
     synchronized (this) {

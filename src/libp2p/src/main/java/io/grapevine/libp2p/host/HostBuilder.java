@@ -27,8 +27,8 @@ public final class HostBuilder {
   }
 
   /**
-   * Where to listen: literal IP addresses with a TCP port, port 0 for any free one. Without
-   * addresses the host only dials.
+   * Sets the listen addresses, which must be literal IP addresses with a TCP port. Port 0 selects a
+   * free port. A host without listen addresses only dials.
    *
    * @throws MalformedException if an address is of another kind
    */
@@ -42,7 +42,7 @@ public final class HostBuilder {
     return this;
   }
 
-  /** The name of the software, as sent by Identify. */
+  /** Sets the agent version that is sent by Identify. */
   public HostBuilder agentVersion(String name) {
     this.agentVersion = name;
     return this;
@@ -59,8 +59,8 @@ public final class HostBuilder {
   }
 
   /**
-   * Which peers and addresses may be connected, in both directions. A name is judged by each
-   * address that it resolves to.
+   * Sets which peers and addresses may connect or be dialled. For a DNS name, each resolved address
+   * is checked.
    */
   public HostBuilder access(AccessList allowed) {
     this.access = allowed;
@@ -74,8 +74,8 @@ public final class HostBuilder {
   }
 
   /**
-   * The part in circuit relay; none by default. A host whose access list judges addresses takes
-   * none, since a relay hides the address of the other end.
+   * Sets the host's role in circuit relay, which is {@code NONE} by default. Relaying is disabled
+   * if the access list has address rules, because a relay hides the remote address.
    */
   public HostBuilder relaying(Relaying part) {
     this.relaying = part;

@@ -5,16 +5,17 @@ import io.grapevine.libp2p.transport.ConnectionTimes;
 import java.time.Duration;
 
 /**
- * Limits and times of a host. The defaults fit a coordinating peer with some hundred connections.
+ * The limits and timeouts of a host. The defaults suit a coordinating peer with a few hundred
+ * connections.
  *
- * @param limits what other peers can make the host hold
- * @param trimming when connections are closed to make room for others
+ * @param limits the limits on the resources that other peers can consume
+ * @param trimming the watermarks for closing surplus connections
  * @param knownPeers the maximum number of peers whose addresses and protocols are kept; connected
  *     ones are never dropped
  */
 public record HostConfig(ResourceLimits limits, Trimming trimming, int knownPeers, Times times) {
 
-  /** Fits the heap of this process. */
+  /** The default settings, with memory limits scaled to this JVM's maximum heap. */
   public static final HostConfig DEFAULT =
       new HostConfig(
           ResourceLimits.DEFAULT,
@@ -23,16 +24,19 @@ public record HostConfig(ResourceLimits limits, Trimming trimming, int knownPeer
           Times.DEFAULT);
 
   /**
-   * When connections are closed to make room for others: from more than {@code above} down to
-   * {@code downTo}. The least useful go first; protected peers and young connections stay.
+   * Watermarks for connection trimming. When there are more than {@code above} connections, the
+   * least useful ones are closed until {@code downTo} remain. New connections and those of
+   * protected peers are exempt.
    *
-   * @param above the number of connections that are tolerated
-   * @param downTo the number of connections that are left by trimming, not more than {@code above}
+   * @param above the number of connections above which trimming starts
+   * @param downTo the number of connections that remain after trimming; at most {@code above}
    * @param grace the age below which a connection is not closed; may be zero
    */
   public record Trimming(int above, int downTo, Duration grace) {
 
-    /** Begins at three quarters of a limit of connections and ends at five eighths. */
+    /**
+     * Returns watermarks at three quarters (high) and five eighths (low) of the connection limit.
+     */
     public static Trimming below(int connections) {
       return new Trimming(
           Math.max(1, connections - connections / 4),
@@ -42,24 +46,26 @@ public record HostConfig(ResourceLimits limits, Trimming trimming, int knownPeer
   }
 
   /**
-   * How long each step may take.
+   * The timeouts and intervals of a host.
    *
    * @param connect the timeout for a TCP connect to one address
-   * @param handshake the timeout for negotiation and Noise on a connected socket, all together
-   * @param dial the timeout for one dial with all its addresses
-   * @param addressStagger the head start of an address before the next one is tried too
+   * @param handshake the combined timeout for negotiation and the Noise handshake on a connected
+   *     socket
+   * @param dial the overall timeout for dialling a peer, across all its addresses
+   * @param addressStagger the delay before the next address is dialled in parallel
    * @param negotiation the timeout for protocol negotiation on a stream
    * @param identify the timeout for one Identify exchange
-   * @param pushDelay the time from a change of our protocols or addresses to its push
+   * @param pushDelay the delay before a change to our protocols or addresses is pushed to peers
    * @param surplusGrace the age at which a second connection to a peer starts to drain
-   * @param surplusLimit the time that the streams of a draining connection have to end
-   * @param keepAlive the silence after which a peer is pinged
-   * @param unresponsive the silence after which a connection is closed; longer than {@code
-   *     keepAlive}
-   * @param streamClose the time the remote has to end its direction of a stream closed by us
-   * @param goodbye the time for sending what is queued when a connection is closed
-   * @param addressLife how long an address stated by a peer is kept after its last connection: as
-   *     long as a machine or a line may be down
+   * @param surplusLimit the time that the streams of a draining connection are given to finish
+   * @param keepAlive the idle time after which a peer is pinged
+   * @param unresponsive the time without received data after which a connection is closed; longer
+   *     than {@code keepAlive}
+   * @param streamClose how long the remote may take to close its side of a stream that we have
+   *     closed
+   * @param goodbye the timeout for sending queued data when a connection is closed
+   * @param addressLife how long an address advertised by a peer is kept after its last connection;
+   *     should cover a machine or network outage
    */
   public record Times(
       Duration connect,
@@ -77,7 +83,7 @@ public record HostConfig(ResourceLimits limits, Trimming trimming, int knownPeer
       Duration goodbye,
       Duration addressLife) {
 
-    /** Patient enough for a slow link, and short enough that a dead peer is soon noticed. */
+    /** The defaults, which tolerate a slow link but still detect a dead peer quickly. */
     public static final Times DEFAULT =
         new Times(
             Duration.ofSeconds(5),
@@ -95,7 +101,7 @@ public record HostConfig(ResourceLimits limits, Trimming trimming, int knownPeer
             Duration.ofSeconds(1),
             Duration.ofDays(1));
 
-    /** Those of each connection. */
+    /** Returns the timeouts that apply to each connection. */
     ConnectionTimes ofConnections() {
       return new ConnectionTimes(keepAlive, unresponsive, streamClose, goodbye);
     }

@@ -4,7 +4,7 @@ import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.resources.Resources;
 
-/** What the parts of one host share. */
+/** The components and settings shared within one host. */
 record HostContext(
     KeyPair keyPair,
     HostConfig config,

@@ -1,25 +1,25 @@
 package io.grapevine.libp2p.host;
 
 /**
- * Counts what a host does. It is called on many threads: it must be quick and must not throw. The
- * events of different connections come in any order.
+ * Receives a host's events for metrics. It is called from many threads, and must return quickly and
+ * not throw. Events of different connections arrive in any order.
  */
 public interface HostObserver {
-  /** Observes nothing. */
+  /** An observer that ignores all events. */
   HostObserver NOOP = new HostObserver() {};
 
   /** A connection finished its handshake. */
   default void connectionOpened(boolean outbound) {}
 
-  /** A stream agreed on its protocol. */
+  /** The protocol of a stream was negotiated. */
   default void streamOpened(String protocol, boolean outbound) {}
 
-  /** Bytes read from sockets, encryption included. */
+  /** Reports bytes read from a socket, including encryption overhead. */
   default void bytesIn(long bytes) {}
 
-  /** Bytes written to sockets, encryption included. */
+  /** Reports bytes written to a socket, including encryption overhead. */
   default void bytesOut(long bytes) {}
 
-  /** Something was refused. */
+  /** A connection, dial or stream was refused or has failed. */
   default void refused(HostRefusal reason) {}
 }

@@ -3,48 +3,50 @@ package io.grapevine.libp2p.host;
 import io.grapevine.libp2p.resources.Limit;
 
 /**
- * Why a host refused something. Limits are distinguished from failures, because a stream that is
- * reset in silence is hard to explain.
+ * Why a host refused a connection, dial or stream. Limits are distinguished from failures, because
+ * a stream that is silently reset is hard to diagnose.
  */
 public enum HostRefusal {
-  /** A connection beyond the limit of all connections, or of all of its direction. */
+  /** The total, inbound or outbound connection limit was reached. */
   CONNECTION_LIMIT(Kind.LIMIT),
-  /** A connection beyond the limit of connections with one peer. */
+  /** The connection limit per peer was reached. */
   CONNECTIONS_PER_PEER_LIMIT(Kind.LIMIT),
-  /** An inbound connection beyond the limit of its source address. */
+  /** The inbound connection limit per source address was reached. */
   CONNECTIONS_PER_SOURCE_LIMIT(Kind.LIMIT),
-  /** An inbound connection beyond the limit of handshakes. */
+  /** The limit on concurrent inbound handshakes was reached. */
   HALF_OPEN_LIMIT(Kind.LIMIT),
-  /** An inbound connection beyond the limit of handshakes of its source address. */
+  /** The limit on concurrent inbound handshakes per source address was reached. */
   HALF_OPEN_PER_SOURCE_LIMIT(Kind.LIMIT),
-  /** A dial beyond the limit of running and waiting dials. */
+  /** The limit on active and queued dials was reached. */
   DIAL_LIMIT(Kind.LIMIT),
-  /** A stream beyond the limit of its connection, or of all connections. */
+  /** The stream limit of a connection or of the host was reached. */
   STREAM_LIMIT(Kind.LIMIT),
-  /** A stream beyond the limit of its peer. */
+  /** The stream limit per peer was reached. */
   STREAMS_PER_PEER_LIMIT(Kind.LIMIT),
-  /** An inbound stream beyond the limit of its protocol, or of its protocol and peer. */
+  /** A protocol's inbound stream limit was reached, either overall or per peer. */
   STREAMS_PER_PROTOCOL_LIMIT(Kind.LIMIT),
-  /** A stream whose bytes its connection, its peer or the host could not hold any more. */
+  /** A stream exceeded the buffer limit of its connection, its peer or the host. */
   BUFFER_LIMIT(Kind.LIMIT),
-  /** A connection that was closed because others are more useful. */
+  /** A little-used connection was closed because too many were open. */
   TRIMMED(Kind.LIMIT),
   /** The access list denies an address or a peer. */
   GATED(Kind.POLICY),
-  /** An inbound connection that does not begin with a key of the private network. */
+  /** An inbound connection did not use a key of the private network. */
   NETWORK_KEY(Kind.POLICY),
-  /** An inbound connection that did not finish its handshake, in time or at all. */
+  /** The handshake of an inbound connection failed or timed out. */
   HANDSHAKE_FAILED(Kind.FAILURE),
   /** An inbound stream whose protocol negotiation failed or took too long. */
   NEGOTIATION_FAILED(Kind.FAILURE),
   /** The handler of an inbound stream threw. */
   HANDLER_FAILED(Kind.FAILURE),
   /**
-   * A connection ended because the remote broke the multiplexer's protocol, or sent what does not
-   * decrypt.
+   * A connection was closed because the remote violated the multiplexer's protocol or sent data
+   * that could not be decrypted.
    */
   PROTOCOL_VIOLATION(Kind.FAILURE),
-  /** A connection ended because the remote took no bytes, or answered no ping, for too long. */
+  /**
+   * A connection was closed because the remote stopped reading or did not answer a ping in time.
+   */
   UNRESPONSIVE(Kind.FAILURE);
 
   /** The kind of a refusal. */
@@ -63,7 +65,6 @@ public enum HostRefusal {
     this.kind = kind;
   }
 
-  /** The kind of this refusal. */
   public Kind kind() {
     return kind;
   }

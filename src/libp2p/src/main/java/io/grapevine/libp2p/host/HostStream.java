@@ -48,7 +48,7 @@ record HostStream(MuxStream mux, String protocol, InputStream input) implements 
 
   @Override
   public boolean goingAway() {
-    return !mux.connection().usable() || mux.connection().inDoubt().isPositive();
+    return !mux.connection().usable() || mux.connection().unansweredProbeAge().isPositive();
   }
 
   /** The connection that carries the stream. */

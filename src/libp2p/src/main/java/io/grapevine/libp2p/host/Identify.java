@@ -17,9 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Identify and Identify push: asks the peer of every new connection, answers, and pushes changes of
- * our protocols or addresses to connected peers after a short delay. Statements of a peer are
- * checked against the identity that its connection has proven.
+ * Implements Identify and Identify push. It queries the peer on every new connection, answers
+ * queries, and pushes changes to our protocols or addresses to connected peers after a short delay.
+ * A peer's key and signed record are checked against the identity authenticated by its connection.
  */
 final class Identify {
   static final String ID = "/ipfs/id/1.0.0";
@@ -50,17 +50,17 @@ final class Identify {
     host.protocols().register(new ProtocolBinding(PUSH_ID, STREAMS_PER_PEER, this::receivePush));
   }
 
-  /** Asks the other end of a new connection, in the background. */
+  /** Sends an Identify request on a new connection, in the background. */
   void start(PeerLink link) {
     Thread.ofVirtual().name("libp2p-identify").start(() -> ask(link));
   }
 
-  /** Schedules a push. Changes within its delay are pushed together. */
+  /** Schedules a push. Changes made before it is sent are included in the same push. */
   void changed() {
     pushDue.compareAndSet(NO_PUSH, System.nanoTime() + host.times().pushDelay().toNanos());
   }
 
-  /** Sends the push that is due. */
+  /** Sends the scheduled push if it is due. */
   void tick(long now) {
     if (own.tick(now)) {
       changed();
@@ -93,13 +93,13 @@ final class Identify {
   private void learn(PeerId peer, IdentifyMessage message) throws MalformedException {
     if (message.publicKey().isPresent()
         && !PublicKey.decode(message.publicKey().get()).peerId().equals(peer)) {
-      throw new MalformedException("Identify shows the key of another peer");
+      throw new MalformedException("Identify message contains another peer's key");
     }
     PeerStore store = host.store();
     if (message.signedRecord().isPresent()) {
       PeerRecord signed = PeerRecord.open(message.signedRecord().get());
       if (!signed.peerId().equals(peer)) {
-        throw new MalformedException("Identify shows the record of another peer");
+        throw new MalformedException("Identify message contains another peer's record");
       }
       store.accept(signed, host.times().addressLife());
     } else {
@@ -117,7 +117,7 @@ final class Identify {
         ((HostStream) stream)
             .linkIn(host.table())
             .map(PeerLink::address)
-            .orElseThrow(() -> new IOException("connection is gone"));
+            .orElseThrow(() -> new IOException("connection is closed"));
     OwnAddresses.Published published = own.published();
     List<byte[]> messages =
         IdentifyMessage.encode(
@@ -138,7 +138,7 @@ final class Identify {
     learn(stream.remotePeer(), IdentifyMessage.read(in));
   }
 
-  /** Pushes on an existing connection only; a change is no reason to dial a peer. */
+  /** Pushes to a peer if it is connected. A push never causes a dial. */
   private void push(PeerId peer) {
     Optional<PeerLink> link = host.table().usable(peer);
     if (link.isEmpty() || !host.store().protocols(peer).contains(PUSH_ID)) {
@@ -150,7 +150,7 @@ final class Identify {
       try (Stream stream = streams.openOn(link.get(), List.of(PUSH_ID), deadline)) {
         answer(stream);
         stream.readTimeout(host.times().identify());
-        // The remote ends its direction when it has read the push.
+        // The remote half-closes the stream once it has read the push.
         if (stream.input().read() >= 0) {
           stream.reset();
         }

@@ -17,11 +17,11 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * A message of Identify (libp2p specification "identify"). A field that is missing in a push is
- * unchanged. A peer may split a message into {@value #MAX_MESSAGES} parts of {@value #MAX_BYTES}
- * bytes; the numbers of addresses and protocols are limited too.
+ * An Identify message (libp2p specification "identify"). In a push, a missing field means that its
+ * value is unchanged. A peer may split a message into {@value #MAX_MESSAGES} parts of {@value
+ * #MAX_BYTES} bytes; the numbers of addresses and protocols are limited too.
  *
- * @param signedRecord the envelope of a peer record, not yet checked
+ * @param signedRecord the envelope of a peer record, not yet verified
  * @param observed the address at which the peer sees this host
  */
 record IdentifyMessage(
@@ -32,21 +32,24 @@ record IdentifyMessage(
     Optional<byte[]> signedRecord,
     Optional<Multiaddr> observed) {
 
-  /** Longest part; other implementations accept no more. */
+  /** Maximum size of one part in bytes. Other implementations reject larger parts. */
   static final int MAX_BYTES = 8192;
 
-  /** Most parts of one message. */
+  /** Maximum number of parts per message. */
   static final int MAX_MESSAGES = 10;
 
   private static final int MAX_ADDRESSES = 64;
 
-  /** Longest address; a full domain name and a relay fit. */
+  /** Maximum address size in bytes, which is enough for a full domain name plus a relay. */
   private static final int MAX_ADDRESS_BYTES = 512;
 
   private static final int MAX_PROTOCOLS = 256;
   private static final int MAX_AGENT_CHARS = 128;
 
-  /** Encodes what this host tells the peer at {@code observed}, in one part or several. */
+  /**
+   * Encodes this host's Identify message for the peer at {@code observed}, split into parts if
+   * necessary.
+   */
   static List<byte[]> encode(
       byte[] publicKey,
       List<Multiaddr> addresses,
@@ -91,7 +94,7 @@ record IdentifyMessage(
         part = LengthPrefixed.read(in, MAX_BYTES);
       } catch (EOFException e) {
         if (count == 0) {
-          throw new MalformedException("peer sends nothing in Identify", e);
+          throw new MalformedException("peer sent no Identify message", e);
         }
         return decode(parts);
       }
@@ -107,7 +110,8 @@ record IdentifyMessage(
     for (byte[] part : parts) {
       all.mergeFrom(Protobuf.parse(IdentifyPart.parser(), part));
     }
-    // An address that cannot be read counts too: finding that out is what costs.
+    // Apply the limit before decoding, so that invalid addresses count too: decoding is the
+    // expensive step.
     List<byte[]> addresses =
         all.getListenAddressesList().stream()
             .limit(MAX_ADDRESSES)

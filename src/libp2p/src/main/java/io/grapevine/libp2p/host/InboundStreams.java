@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves the streams that peers open, each on a virtual thread: negotiates the protocol, reserves
- * and calls the handler. A stream is acknowledged only when its handler starts, so the limit of
- * unacknowledged streams also limits the running negotiations.
+ * Serves inbound streams, each on a virtual thread: negotiates the protocol, reserves resources and
+ * calls the handler. A stream is acknowledged only when its handler starts, so the limit on
+ * unacknowledged streams also bounds the number of concurrent negotiations.
  */
 final class InboundStreams {
   private static final Logger LOG = LoggerFactory.getLogger(InboundStreams.class);
@@ -51,7 +51,8 @@ final class InboundStreams {
       mux.reset();
       LOG.debug("negotiation on {} failed", mux, e);
     } finally {
-      // Only when the handler has returned and the stream has ended, so that neither accumulates.
+      // Release the permits only after the handler has returned and the stream has ended, so that
+      // the limits cover both handlers and streams.
       mux.onEnd(() -> reserved.forEach(Permit::close));
     }
   }
@@ -74,8 +75,8 @@ final class InboundStreams {
     try {
       mux.accept();
       if (mux.input().available() == 0) {
-        // The dialer may wait for the agreement before it sends. Otherwise the agreement travels
-        // with the first bytes of the handler.
+        // The dialer may be waiting for the protocol confirmation before it sends. If it has
+        // already sent data, the confirmation is sent with the handler's first bytes instead.
         mux.output().flush();
       }
       binding.handler().handle(new HostStream(mux, id, mux.input()));
@@ -94,7 +95,7 @@ final class InboundStreams {
     LOG.debug("the handler of {} failed on {}", id, mux, cause);
   }
 
-  /** Does not count streams that end because their connection does. */
+  /** Counts a failure, unless it was caused by the connection closing. */
   private void count(HostRefusal reason, MuxStream mux) {
     if (mux.connection().usable()) {
       host.refusals().failed(reason);

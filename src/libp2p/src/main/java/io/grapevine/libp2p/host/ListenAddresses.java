@@ -15,13 +15,14 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The addresses that a host announces: bound ports instead of 0, interface addresses instead of
- * wildcards. The JDK binds either wildcard to IPv4 and IPv6 together.
+ * The addresses that a host announces: port 0 is replaced with the bound port, and a wildcard with
+ * the interface addresses. In the JDK, both the IPv4 and the IPv6 wildcard listen on both address
+ * families.
  */
 public final class ListenAddresses {
   private ListenAddresses() {}
 
-  /** The addresses to announce for the bound ones; loopback last. */
+  /** Returns the addresses to announce for the given bound addresses, with loopback last. */
   public static List<Multiaddr> resolve(List<InetSocketAddress> bound) throws SocketException {
     Set<Multiaddr> resolved = new LinkedHashSet<>();
     for (InetSocketAddress address : bound) {
@@ -38,7 +39,10 @@ public final class ListenAddresses {
     return List.copyOf(resolved);
   }
 
-  /** Whether an address is in a subnet of an interface, so that no router is in between. */
+  /**
+   * Whether an address is in a subnet of an interface, meaning that it is reachable without a
+   * router.
+   */
   public static boolean isOnLink(NetworkInterface link, InetAddress ip) {
     return link.getInterfaceAddresses().stream()
         .anyMatch(
@@ -46,8 +50,8 @@ public final class ListenAddresses {
   }
 
   /**
-   * Addresses of interfaces that are up; IPv4 first, loopback last, link-local ones left out
-   * because they need a zone.
+   * Returns the addresses of all interfaces that are up, with IPv4 first and loopback last.
+   * Link-local addresses are omitted, because they require a zone id.
    */
   static List<InetAddress> interfaceAddresses() throws SocketException {
     List<InetAddress> addresses = new ArrayList<>();

@@ -13,28 +13,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The recurring task of a host. It closes connections that time out, that are surplus, or whose
- * peer was removed from the network, and sends Identify pushes. It runs four times a second while
- * connections are busy or changing, and otherwise once.
+ * A host's periodic housekeeping. It closes connections that have timed out, are redundant, or
+ * belong to a peer that was removed from the network, and it sends Identify pushes. It runs four
+ * times per second while connections are busy or changing, and once per second otherwise.
  */
 final class Maintenance implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Maintenance.class);
   private static final long INTERVAL_MILLIS = 250;
   private static final long IDLE_INTERVAL_MILLIS = 1_000;
 
-  /** Fewer bytes between two runs, such as pings and gossip, fill no window of a stream. */
+  /**
+   * The host counts as idle if fewer bytes than this were transferred between two runs. Such light
+   * traffic, typically pings and gossip, cannot fill a stream's window.
+   */
   private static final long MAX_IDLE_BYTES = 128 << 10;
 
-  /** Runs without activity after which the longer interval begins. */
+  /** Number of consecutive idle runs after which the longer interval is used. */
   private static final int RUNS_UNTIL_IDLE = 8;
 
-  /** A relayed connection drains this many times longer: it costs less than a broken transfer. */
-  private static final int RELAYED_PATIENCE = 20;
+  /**
+   * Multiplier for the drain timeout of a relayed connection. Keeping the connection open longer
+   * costs less than interrupting a transfer.
+   */
+  private static final int RELAYED_DRAIN_FACTOR = 20;
 
-  /** The time for an answer on a connection that a changed address has put in doubt. */
-  private static final Duration MAX_DOUBT = Duration.ofSeconds(2);
+  /** How long the remote may take to answer a probe after an address change. */
+  private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
 
-  /** Streams reset in one run to free memory. */
+  /** Maximum number of streams that one run resets to free memory. */
   private static final int MAX_RESETS = 1024;
 
   private final HostContext host;
@@ -53,24 +59,23 @@ final class Maintenance implements AutoCloseable {
     this.trimmer = trimmer;
   }
 
-  /** Adds a short task to each run. It gets the monotonic clock, in nanoseconds. */
+  /** Adds a short task to every run. The task receives the monotonic time in nanoseconds. */
   void add(LongConsumer task) {
     tasks.add(task);
   }
 
   void start() {
-    // The timer of a virtual thread would wake three threads each time.
+    // Use a platform thread, because each timed wait of a virtual thread would wake three threads.
     Thread.ofPlatform().daemon().name("libp2p-maintenance").start(this::run);
   }
 
   private void run() {
     try {
-      while (!closed.await(nextPauseMillis(), TimeUnit.MILLISECONDS)) {
+      while (!closed.await(nextDelayMillis(), TimeUnit.MILLISECONDS)) {
         try {
           once(System.nanoTime());
         } catch (RuntimeException e) {
-          LOG.warn(
-              "Maintenance of connections failed. It is repeated in {} ms.", INTERVAL_MILLIS, e);
+          LOG.warn("Connection maintenance failed. Retrying in {} ms.", INTERVAL_MILLIS, e);
         }
       }
     } catch (InterruptedException e) {
@@ -78,7 +83,7 @@ final class Maintenance implements AutoCloseable {
     }
   }
 
-  private long nextPauseMillis() {
+  private long nextDelayMillis() {
     List<PeerLink> links = host.table().all();
     long before = bytesMoved;
     bytesMoved = links.stream().mapToLong(link -> link.connection().bytesMoved()).sum();
@@ -87,19 +92,20 @@ final class Maintenance implements AutoCloseable {
             && links.size() == host.table().peers().size()
             && links.stream().allMatch(Maintenance::isSettled);
     idleRuns = isIdle ? Math.min(idleRuns + 1, RUNS_UNTIL_IDLE) : 0;
-    // A ping must leave well before its connection counts as unresponsive.
+    // Run often enough to send a ping well before a connection counts as unresponsive.
     long idle =
         Math.clamp(host.times().keepAlive().toMillis() / 10, INTERVAL_MILLIS, IDLE_INTERVAL_MILLIS);
     return idleRuns == RUNS_UNTIL_IDLE ? idle : INTERVAL_MILLIS;
   }
 
   private static boolean isSettled(PeerLink link) {
-    return link.connection().usable() && link.connection().inDoubt().isZero();
+    return link.connection().usable() && link.connection().unansweredProbeAge().isZero();
   }
 
   private void once(long now) {
     for (PeerLink link : host.table().all()) {
-      if (!link.isAdmittedBy(network) || link.connection().inDoubt().compareTo(MAX_DOUBT) > 0) {
+      if (!link.isAdmittedBy(network)
+          || link.connection().unansweredProbeAge().compareTo(PROBE_TIMEOUT) > 0) {
         link.connection().abort();
       }
       link.connection().tick(now);
@@ -114,27 +120,28 @@ final class Maintenance implements AutoCloseable {
   }
 
   /**
-   * Closes a connection without streams on which none can be opened (either side said goodbye, or
-   * the ids are used up), and a draining one when the time for its streams is over.
+   * Closes a connection that has no streams and cannot open any (after a GoAway, or when its stream
+   * ids are exhausted). Also closes a draining connection whose drain timeout has expired.
    */
   private void closeUnusable(PeerLink link) {
     boolean empty = !link.connection().usable() && link.connection().streamCount() == 0;
     Duration limit =
-        host.times().surplusLimit().multipliedBy(link.isRelayed() ? RELAYED_PATIENCE : 1);
+        host.times().surplusLimit().multipliedBy(link.isRelayed() ? RELAYED_DRAIN_FACTOR : 1);
     if (empty || link.drainsLongerThan(limit)) {
       Thread.ofVirtual().name("libp2p-close").start(link.connection()::close);
     }
   }
 
   /**
-   * Closes all connections with a peer but the preferred one. Both ends prefer the same one. First
-   * come those that the peer has lost: it does not answer on them.
+   * Closes all connections to a peer except the preferred one, on which both ends agree.
+   * Connections that have been silent since the peer reconnected are dealt with first: they are
+   * pinged, and aborted if they do not respond.
    */
   private void replaceSurplus(List<PeerLink> links) {
     List<PeerLink> silent = PeerLink.silentSinceTheLatest(links);
     for (PeerLink link : silent) {
       if (mayHaveMoved(link, links)) {
-        link.connection().doubt();
+        link.connection().probe();
       } else {
         link.connection().ping();
       }
@@ -150,26 +157,33 @@ final class Maintenance implements AutoCloseable {
     }
   }
 
-  /** Not so on loopback, nor if a direct connection replaces a relayed one that may be busy. */
+  /**
+   * Whether an address change could explain why the connection is silent. This is not the case on
+   * loopback, or when a direct connection replaces a relayed one that may just be busy.
+   */
   private static boolean mayHaveMoved(PeerLink silent, List<PeerLink> links) {
     return !silent.connection().remote().getAddress().isLoopbackAddress()
         && (!silent.isRelayed() || links.getFirst().isRelayed());
   }
 
-  /** Whether all connections began longer ago than {@code time}. */
+  /** Whether all connections are older than {@code time}. */
   private static boolean isOlder(List<PeerLink> links, Duration time) {
     return links.stream().allMatch(link -> link.connection().age().compareTo(time) > 0);
   }
 
   /**
-   * By the specification open streams survive a GoAway, but js-libp2p (3.3 at least) drops them
-   * silently, and what is sent on them is lost. So a connection to it drains only once it has none.
+   * Whether a GoAway can be sent without losing data. By the specification, open streams survive a
+   * GoAway, but js-libp2p (at least 3.3) silently drops them. A connection to js-libp2p is
+   * therefore drained only when it has no streams.
    */
   private boolean survivesGoAway(PeerLink link) {
     return link.connection().streamCount() == 0 || !host.store().isJs(link.peer());
   }
 
-  /** Resets streams of the peer that holds the most memory while nearly all is used. */
+  /**
+   * While the buffer budget is nearly exhausted, resets streams of the peer that uses the most
+   * memory.
+   */
   private void freeMemory() {
     for (int resets = 0; resets < MAX_RESETS; resets++) {
       Optional<PeerId> largest = host.resources().buffers().largestHolderIfCritical();

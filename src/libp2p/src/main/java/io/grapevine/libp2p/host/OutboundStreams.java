@@ -17,8 +17,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Opens streams and agrees on their protocol. If Identify has named one of the protocols, the
- * stream is ready immediately and the agreement is read later, which saves a round trip.
+ * Opens outbound streams and negotiates their protocol. If Identify has reported that the peer
+ * supports one of the protocols, the stream is usable immediately and the confirmation is read
+ * later, which saves a round trip.
  */
 final class OutboundStreams {
   private final HostContext host;
@@ -37,8 +38,8 @@ final class OutboundStreams {
   Stream open(PeerId peer, List<String> ids, Deadline deadline, boolean mayDial)
       throws IOException {
     MuxStream mux = reserve(peer, () -> openMux(peer, deadline, mayDial));
-    // js-libp2p (3.3 at least) resets a stream on which proposal, request and the end of our
-    // direction arrive together, or never notices the end. A full negotiation keeps them apart.
+    // js-libp2p (at least 3.3) resets a stream, or misses its FIN, if the protocol proposal, the
+    // request and the FIN arrive together. A full negotiation keeps them apart.
     Set<String> known = host.store().isJs(peer) ? Set.of() : host.store().protocols(peer);
     for (String id : ids) {
       if (known.contains(id)) {
@@ -48,11 +49,11 @@ final class OutboundStreams {
     return negotiate(mux, ids, deadline);
   }
 
-  /** Begins with a protocol that the peer has named. */
+  /** Selects a protocol that the peer has advertised, without waiting for its confirmation. */
   private Stream begin(MuxStream mux, String id, Deadline deadline) throws IOException {
     boolean begun = false;
     try {
-      // There is no room while the peer holds too much memory.
+      // Set a timeout, because the write blocks while too much data is buffered for this peer.
       mux.writeTimeout(deadline.left());
       MultistreamSelect.begin(mux.output(), id);
       begun = true;
@@ -66,13 +67,13 @@ final class OutboundStreams {
     }
   }
 
-  /** Opens a stream on the given connection and negotiates in full. */
+  /** Opens a stream on the given connection and waits for the protocol negotiation to complete. */
   Stream openOn(PeerLink link, List<String> ids, Deadline deadline) throws IOException {
     return negotiate(
         reserve(link.peer(), () -> link.connection().open(deadline.left())), ids, deadline);
   }
 
-  /** Opens a stream without a protocol yet. */
+  /** Opens a stream whose protocol is not negotiated yet. */
   @FunctionalInterface
   private interface Opening {
     MuxStream run() throws IOException;
@@ -107,10 +108,14 @@ final class OutboundStreams {
     }
     return tryOpen(dialer.dial(peer, deadline), deadline)
         .orElseThrow(
-            () -> new DialException(Reason.CLOSED, "connection to " + peer + " ended at once"));
+            () ->
+                new DialException(Reason.CLOSED, "connection to " + peer + " closed immediately"));
   }
 
-  /** Empty if this connection takes no more streams, so that another one can be tried. */
+  /**
+   * Opens a stream, or returns empty if this connection accepts no more streams, so that the caller
+   * can try another one.
+   */
   private static Optional<MuxStream> tryOpen(PeerLink link, Deadline deadline) throws IOException {
     if (!link.connection().usable()) {
       return Optional.empty();
@@ -132,13 +137,14 @@ final class OutboundStreams {
       Optional<String> id = MultistreamSelect.propose(in, mux.output(), ids);
       if (id.isEmpty()) {
         throw new DialException(
-            Reason.PROTOCOL_UNSUPPORTED, mux.connection().remotePeer() + " speaks none of " + ids);
+            Reason.PROTOCOL_UNSUPPORTED,
+            mux.connection().remotePeer() + " supports none of " + ids);
       }
       agreed = true;
       mux.readTimeout(MuxStream.DEFAULT_TIMEOUT);
       return ready(mux, id.get(), mux.input());
     } catch (SocketTimeoutException e) {
-      throw new DialException(Reason.TIMEOUT, "no answer to the proposal of " + ids, e);
+      throw new DialException(Reason.TIMEOUT, "protocol negotiation timed out for " + ids, e);
     } finally {
       if (!agreed) {
         mux.reset();
@@ -152,7 +158,10 @@ final class OutboundStreams {
     return new HostStream(mux, id, input);
   }
 
-  /** Reads the remote's agreement before the first byte, and fails if the remote refuses. */
+  /**
+   * Reads the remote's protocol confirmation before the first byte, and fails if the protocol was
+   * rejected.
+   */
   private final class ConfirmingInput extends InputStream {
     private final MuxStream mux;
     private final String protocol;
@@ -184,7 +193,7 @@ final class OutboundStreams {
       if (!confirmed && !MultistreamSelect.confirm(mux.input(), protocol)) {
         mux.reset();
         host.store().forgetProtocol(mux.connection().remotePeer(), protocol);
-        throw new ProtocolException("the peer does not speak the protocol that it had announced");
+        throw new ProtocolException("the peer rejected a protocol that it had advertised");
       }
       confirmed = true;
     }

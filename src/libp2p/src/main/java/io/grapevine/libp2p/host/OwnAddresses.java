@@ -14,13 +14,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The addresses that this host announces, and the signed record of them: the configured ones, else
- * those at which it listens. The record also names relays.
+ * The addresses that this host announces, together with their signed peer record. These are the
+ * configured addresses if there are any, and otherwise the listen addresses. The record also
+ * includes relay addresses.
  */
 final class OwnAddresses {
   private static final Logger LOG = LoggerFactory.getLogger(OwnAddresses.class);
 
-  /** Enough for any number of interfaces, and small enough for one Identify message. */
+  /** Maximum number of announced addresses, chosen so that they fit in one Identify message. */
   private static final int MAX_ADDRESSES = 24;
 
   /** How often the listen addresses are read again, since a machine can change its network. */
@@ -35,17 +36,17 @@ final class OwnAddresses {
   private List<Multiaddr> relayed = List.of();
   private volatile Published published;
 
-  /** Reads at which addresses this host listens now. */
+  /** Supplies the host's current listen addresses. */
   @FunctionalInterface
   interface Interfaces {
     List<Multiaddr> read() throws IOException;
   }
 
   /**
-   * What is announced.
+   * The currently announced addresses and their signed record.
    *
    * @param addresses the addresses for direct dials
-   * @param withRelayed the direct addresses and the circuit addresses, as the record has them
+   * @param withRelayed the direct addresses and the circuit addresses, as listed in the record
    */
   record Published(
       List<Multiaddr> addresses,
@@ -54,7 +55,8 @@ final class OwnAddresses {
       SignedEnvelope envelope) {}
 
   /**
-   * @param clock the clock that numbers the records, so that the numbers grow across restarts
+   * @param clock the clock from which sequence numbers are derived, so that they increase across
+   *     restarts
    */
   OwnAddresses(KeyPair keyPair, InstantSource clock) {
     this.keyPair = keyPair;
@@ -66,7 +68,7 @@ final class OwnAddresses {
     return published;
   }
 
-  /** Announces the addresses at which this host listens, and their changes. */
+  /** Sets the source of the listen addresses, and announces them. */
   synchronized void listening(Interfaces source) throws IOException {
     interfaces = source;
     read(System.nanoTime());
@@ -88,21 +90,21 @@ final class OwnAddresses {
     relayed = addresses;
   }
 
-  /** Lets the next tick read the addresses of this machine. */
+  /** Forces the next tick to reload the machine's addresses. */
   synchronized void expire() {
     readAt -= READ_INTERVAL.toNanos();
   }
 
   /**
-   * Reads the addresses of this machine when that is due; true if that changes what this host
-   * announces.
+   * Reloads the machine's addresses if the interval has elapsed. Returns true if the announced
+   * addresses have changed.
    */
   synchronized boolean tick(long now) {
     if (now - readAt >= READ_INTERVAL.toNanos()) {
       try {
         read(now);
       } catch (IOException unknown) {
-        LOG.debug("The addresses of this machine cannot be read; the former ones stay", unknown);
+        LOG.debug("Cannot read this machine's addresses; keeping the previous ones", unknown);
       }
     }
     return publish();

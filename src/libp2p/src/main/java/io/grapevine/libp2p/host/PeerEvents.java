@@ -9,9 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Calls peer listeners one after another, from one thread, in the order of the events. The queue is
- * bounded; when it is full, new connections wait, so slow listeners slow the network down and do
- * not fill the memory.
+ * Dispatches events to peer listeners in order, on a single thread. The queue is bounded. When it
+ * is full, new connections wait, so a slow listener causes backpressure instead of exhausting
+ * memory.
  */
 final class PeerEvents implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PeerEvents.class);
@@ -44,7 +44,7 @@ final class PeerEvents implements AutoCloseable {
         listeners.forEach(listener -> call(listener, event));
       }
     } catch (InterruptedException e) {
-      LOG.debug("announcing of peers ended");
+      LOG.debug("peer event dispatcher stopped");
     }
   }
 
@@ -52,7 +52,7 @@ final class PeerEvents implements AutoCloseable {
     try {
       event.accept(listener);
     } catch (RuntimeException e) {
-      LOG.warn("a listener of peers failed", e);
+      LOG.warn("a peer listener failed", e);
     }
   }
 

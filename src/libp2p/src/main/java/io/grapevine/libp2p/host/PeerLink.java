@@ -19,10 +19,10 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection in the table, with its address and its permit.
+ * An entry in the connection table: a connection with its address and resource permit.
  *
  * @param reserved the permit of the connection; {@link #release} closes it
- * @param drainingSince when draining began, by the monotonic clock; 0 before
+ * @param drainingSince when draining started, on the monotonic clock; 0 if it has not
  * @param observed the address at which the peer sees this end, once Identify has reported it
  */
 record PeerLink(
@@ -54,7 +54,8 @@ record PeerLink(
   }
 
   /**
-   * Whether this host dialled an address at which the peer listens, so that others probably can.
+   * Whether this host dialled the peer's listen address directly, which suggests that other peers
+   * can too.
    */
   boolean isDialled() {
     return path == ConnectionPath.DIRECT && connection.outbound();
@@ -64,7 +65,7 @@ record PeerLink(
     return (one, other) -> one.connection.compareStart(other.connection);
   }
 
-  /** Whether the other end of the socket has an address of the internet. */
+  /** Whether the remote end of the socket has a public IP address. */
   boolean isPublic() {
     return AddressScope.isPublic(connection.remote().getAddress());
   }
@@ -74,7 +75,7 @@ record PeerLink(
     return Circuit.relayOf(address);
   }
 
-  /** The connection has ended. */
+  /** Releases the connection's permit after it has closed. */
   void release() {
     reserved.close();
   }
@@ -83,14 +84,14 @@ record PeerLink(
     return connection.remotePeer();
   }
 
-  /** Whether the peer belongs to the network by the key of this connection. */
+  /** Whether the private network admits the peer with the key that this connection uses. */
   boolean isAdmittedBy(PrivateNetwork network) {
     return connection.networkKey().map(key -> network.admits(peer(), key)).orElse(true);
   }
 
   /**
-   * Starts to drain the connection: it takes no new streams and closes after its last one. True for
-   * the first caller.
+   * Starts draining the connection: it accepts no new streams and closes after its last one.
+   * Returns false if it was already draining.
    */
   boolean drain() {
     boolean isFirst = drainingSince.compareAndSet(0, System.nanoTime() | 1);
@@ -104,7 +105,7 @@ record PeerLink(
     return drainingSince.get() != 0;
   }
 
-  /** Whether draining began longer ago than {@code time}. */
+  /** Whether the connection has been draining for longer than {@code time}. */
   boolean drainsLongerThan(Duration time) {
     return isDraining() && System.nanoTime() - drainingSince.get() > time.toNanos();
   }
@@ -114,8 +115,9 @@ record PeerLink(
   }
 
   /**
-   * Whether this connection may lead to a copy of the peer, because the process at the other one
-   * has had no time to answer.
+   * Whether this connection may lead to a second process that uses the peer's key. This is the case
+   * if its incarnation differs from the original's and it is too new for the duplicate check to
+   * have finished.
    */
   boolean mayBeCopyOf(PeerLink original) {
     return !Objects.equals(incarnation(), original.incarnation())
@@ -128,9 +130,9 @@ record PeerLink(
   }
 
   /**
-   * Both ends sort their connections in the same order: direct ones before relayed ones, then those
-   * that the peer with the smaller id dialled, then by the transcript of the handshake. If two
-   * processes have the peer's key, those of the earlier one come before all.
+   * Returns the order of preference, which is the same at both ends: direct connections before
+   * relayed ones, then those dialled by the peer with the smaller id, then by handshake hash. If
+   * two processes share the peer's key, the older process's connections come first.
    */
   static Comparator<PeerLink> preferredFirst() {
     return Comparator.comparing(
@@ -141,8 +143,9 @@ record PeerLink(
   }
 
   /**
-   * The connections with a peer on which nothing came since the latest one began. A peer whose
-   * address has changed comes again, while its old connection still seems open at this end.
+   * Returns the connections on which nothing has been received since the newest one was
+   * established. This happens when a peer reconnects from a new address while its old connection
+   * still appears open on this side.
    */
   static List<PeerLink> silentSinceTheLatest(List<PeerLink> links) {
     if (links.size() < 2) {

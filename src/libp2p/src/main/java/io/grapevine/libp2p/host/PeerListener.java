@@ -4,29 +4,29 @@ import io.grapevine.libp2p.peer.PeerId;
 import java.util.Set;
 
 /**
- * Receives events of peers, not of connections: a second connection to a peer is not reported.
- * Calls of one host come one after another from one thread, so a listener must be short; what it
- * throws is logged and otherwise ignored.
+ * Receives events about peers rather than connections, so a second connection to a peer is not
+ * reported. A host calls its listeners sequentially on one thread, so they must return quickly.
+ * Exceptions are logged and otherwise ignored.
  */
 public interface PeerListener {
-  /** The first connection with the peer is open. */
+  /** The first connection to the peer has opened. */
   default void peerConnected(PeerId peer) {}
 
   /**
-   * Identify has reported the protocols of the peer: once after each connect, and again when they
+   * Identify has reported the peer's protocols. Called once after each connect, and again when they
    * change.
    */
   default void peerIdentified(PeerId peer, Set<String> protocols) {}
 
   /**
-   * Identify has reported where the peer is: once after each connect, and again when it states
-   * other addresses or connects from another one.
+   * Identify has reported the peer's addresses. Called once after each connect, and again when the
+   * peer advertises other addresses or connects from a new one.
    */
   default void peerLocated(PeerId peer) {}
 
-  /** This machine got or lost an address. Peers that were out of reach may be in reach now. */
+  /** This machine has gained or lost an IP address, so unreachable peers may now be reachable. */
   default void addressesChanged() {}
 
-  /** The last connection with the peer has ended. */
+  /** The last connection to the peer has closed. */
   default void peerDisconnected(PeerId peer) {}
 }

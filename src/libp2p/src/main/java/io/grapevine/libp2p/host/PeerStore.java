@@ -15,15 +15,15 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
- * The addresses, protocols and agents that peers have stated about themselves and each other. None
- * of it is proven before a handshake. The numbers of peers and of addresses per peer are bounded;
- * the oldest entry is dropped, unless its peer is connected. Safe for use by many threads.
+ * Stores the addresses, protocols and agent versions that peers have reported about themselves and
+ * each other. None of this is verified before a handshake. The number of peers and of addresses per
+ * peer is bounded: the oldest entry is evicted, unless its peer is connected. Thread-safe.
  */
 public final class PeerStore {
-  /** Addresses remembered of one peer. */
+  /** Maximum number of addresses stored per peer. */
   static final int MAX_ADDRESSES = 16;
 
-  /** Protocols remembered of one peer, in characters. */
+  /** Maximum total length of the protocol ids stored per peer, in characters. */
   private static final int MAX_PROTOCOL_CHARS = 4096;
 
   private static final Entry UNKNOWN = new Entry();
@@ -36,7 +36,7 @@ public final class PeerStore {
   private static final class Entry {
     private final LinkedHashMap<Multiaddr, Long> expiryByAddress = new LinkedHashMap<>();
 
-    /** Addresses that the owner of this host named. */
+    /** Addresses supplied by the application, rather than learned from other peers. */
     private final Set<Multiaddr> trusted = new HashSet<>();
 
     private Set<String> protocols = Set.of();
@@ -52,8 +52,8 @@ public final class PeerStore {
   }
 
   /**
-   * Keeps addresses for at least {@code life}; a trailing peer id is cut off. The latest addresses
-   * replace older ones.
+   * Stores addresses for at least {@code life}, without their trailing peer id. If there are too
+   * many, the oldest are evicted.
    */
   public synchronized void addAddresses(
       PeerId peer, Collection<Multiaddr> addresses, Duration life) {
@@ -63,9 +63,7 @@ public final class PeerStore {
     }
   }
 
-  /**
-   * Keeps addresses that the owner of this host names, so that they are dialled without a limit.
-   */
+  /** Stores addresses supplied by the application. These are exempt from the dial rate limits. */
   synchronized void addTrusted(PeerId peer, Collection<Multiaddr> addresses, Duration life) {
     addAddresses(peer, addresses, life);
     Entry entry = touch(peer);
@@ -73,13 +71,14 @@ public final class PeerStore {
     entry.trusted.retainAll(entry.expiryByAddress.keySet());
   }
 
-  /** Whether the owner of this host named the address. */
+  /** Whether the address was supplied by the application. */
   synchronized boolean isTrusted(PeerId peer, Multiaddr address) {
     return entry(peer).trusted.contains(address.withoutPeer());
   }
 
   /**
-   * Takes the addresses of a record whose signature was checked; false if a newer record is known.
+   * Stores the addresses of a verified peer record. Returns false if a newer record is already
+   * known.
    */
   public synchronized boolean accept(PeerRecord record, Duration life) {
     Entry entry = touch(record.peerId());
@@ -95,8 +94,8 @@ public final class PeerStore {
   }
 
   /**
-   * A connection with a peer is about to end. Its addresses are kept for at least {@code life} from
-   * now on, so that it can be dialled again.
+   * Extends the TTL of a disconnecting peer's addresses to at least {@code life}, so that it can be
+   * dialled again.
    */
   synchronized void disconnecting(PeerId peer, Duration life) {
     long end = nanoTime.getAsLong() + life.toNanos();
@@ -106,8 +105,8 @@ public final class PeerStore {
   }
 
   /**
-   * Addresses that have not expired, the newest first, without peer id. Those of a connected peer
-   * do not expire.
+   * Returns the peer's unexpired addresses, newest first and without a peer id. Addresses do not
+   * expire while the peer is connected.
    */
   public synchronized List<Multiaddr> addresses(PeerId peer) {
     long now = nanoTime.getAsLong();
@@ -118,17 +117,20 @@ public final class PeerStore {
     return List.copyOf(entry.expiryByAddress.sequencedKeySet().reversed());
   }
 
-  /** The protocols that the peer has named; empty if it has not named any. */
+  /** Returns the protocols that the peer has advertised, which may be none. */
   public synchronized Set<String> protocols(PeerId peer) {
     return entry(peer).protocols;
   }
 
-  /** The name that the peer gives its software, not proven; empty if unknown. */
+  /** Returns the peer's self-reported agent version, or an empty string if it is unknown. */
   public synchronized String agent(PeerId peer) {
     return entry(peer).agent;
   }
 
-  /** Why the latest dial of a peer failed; empty if there was none since it was connected. */
+  /**
+   * Returns why the last dial to the peer failed, or an empty string if none has failed since it
+   * last connected.
+   */
   synchronized String dialFailure(PeerId peer) {
     return entry(peer).dialFailure;
   }
@@ -140,7 +142,10 @@ public final class PeerStore {
     }
   }
 
-  /** Whether the peer calls itself js-libp2p, which deviates from the specifications in places. */
+  /**
+   * Whether the peer identifies itself as js-libp2p, which deviates from the specifications in
+   * places.
+   */
   boolean isJs(PeerId peer) {
     return agent(peer).contains("js-libp2p/");
   }
@@ -156,7 +161,10 @@ public final class PeerStore {
     entry.agent = agent;
   }
 
-  /** The first protocols up to a limit; a peer can name 64 KiB of them. */
+  /**
+   * Truncates the protocol list to the size limit, since a peer can send up to 64 KiB of protocol
+   * ids.
+   */
   private static Set<String> bounded(Set<String> protocols) {
     Set<String> kept = new LinkedHashSet<>();
     int chars = 0;
@@ -170,7 +178,7 @@ public final class PeerStore {
     return Set.copyOf(kept);
   }
 
-  /** Removes a protocol that the peer has named and then refused. */
+  /** Removes a protocol that the peer advertised but then rejected. */
   synchronized void forgetProtocol(PeerId peer, String protocol) {
     Entry entry = entries.get(peer);
     if (entry != null) {
@@ -190,7 +198,7 @@ public final class PeerStore {
     }
   }
 
-  /** For reading only. */
+  /** Returns the peer's entry, or a shared empty one. The result must not be modified. */
   private Entry entry(PeerId peer) {
     return entries.getOrDefault(peer, UNKNOWN);
   }

@@ -5,8 +5,8 @@ import java.net.SocketException;
 import java.time.Duration;
 
 /**
- * Ping (libp2p specification "ping"): 32 bytes there and back, repeated on one stream for as long
- * as the dialer likes. This host answers; it checks its own connections with the pings of Yamux.
+ * The responder side of the libp2p ping protocol, which echoes 32-byte payloads on a stream until
+ * the dialer closes it. This host checks its own connections with Yamux pings instead.
  */
 final class Ping {
   static final String ID = "/ipfs/ping/1.0.0";
@@ -14,7 +14,9 @@ final class Ping {
   static final int BYTES = 32;
   private static final int STREAMS_PER_PEER = 2;
 
-  /** Some implementations keep the stream open between pings that are minutes apart. */
+  /**
+   * Idle timeout. Some implementations keep the stream open between pings that are minutes apart.
+   */
   private static final Duration IDLE = Duration.ofMinutes(10);
 
   private Ping() {}
@@ -33,7 +35,7 @@ final class Ping {
         question = stream.input().readNBytes(BYTES);
       }
     } catch (SocketException e) {
-      // go-libp2p ends a stream on which it was answered by resetting it.
+      // Expected: go-libp2p resets the stream after it has received the reply.
     }
   }
 }

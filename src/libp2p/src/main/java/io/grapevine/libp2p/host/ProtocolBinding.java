@@ -5,13 +5,13 @@ import java.util.Objects;
 /**
  * A protocol that a host serves.
  *
- * @param protocolId the exact id, as negotiated by multistream-select, at most {@value
- *     #MAX_ID_BYTES} ASCII characters, starts with a slash
+ * @param protocolId the exact id as negotiated by multistream-select; it must start with a slash
+ *     and have at most {@value #MAX_ID_BYTES} ASCII characters
  * @param inboundStreamsPerPeer the maximum number of inbound streams of this protocol that one peer
- *     may have open; a further one is reset and counted
+ *     may have open; additional streams are reset and counted as refusals
  */
 public record ProtocolBinding(String protocolId, int inboundStreamsPerPeer, StreamHandler handler) {
-  /** Longest protocol id; leaves room below the 1024 bytes of a multistream frame. */
+  /** Maximum length of a protocol id, well below the 1024-byte limit of a multistream frame. */
   public static final int MAX_ID_BYTES = 256;
 
   public ProtocolBinding {

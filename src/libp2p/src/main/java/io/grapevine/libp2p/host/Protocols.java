@@ -8,7 +8,10 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** The protocols that a host serves. */
 final class Protocols {
-  /** Keeps what Identify sends well below the 8 KiB that others accept. */
+  /**
+   * Maximum number of protocols, which keeps the Identify message well below the 8 KiB that other
+   * implementations accept.
+   */
   static final int MAX_PROTOCOLS = 64;
 
   private static final int MAX_TOTAL_CHARS = 4096;
@@ -22,7 +25,7 @@ final class Protocols {
       throw new IllegalStateException("too many protocols to announce them all");
     }
     if (bindings.putIfAbsent(binding.protocolId(), binding) != null) {
-      throw new IllegalStateException("protocol is served already: " + binding.protocolId());
+      throw new IllegalStateException("protocol is already registered: " + binding.protocolId());
     }
   }
 

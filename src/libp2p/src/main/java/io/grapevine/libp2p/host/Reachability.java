@@ -9,20 +9,23 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * How a host reaches a peer; of the host itself, how others reach it.
+ * How this host reaches a peer or, in the host's own entry, how other peers reach it.
  *
- * @param relay the peer in between, if the kind is RELAYED
- * @param detail the evidence or the reason, as a sentence for people
+ * @param relay the relaying peer, if the kind is RELAYED
+ * @param detail a human-readable explanation
  */
 public record Reachability(Kind kind, Optional<PeerId> relay, String detail) {
-  /** The ways. */
+  /** Whether the peer is reached directly, through a relay, or not at all. */
   public enum Kind {
     DIRECT,
     RELAYED,
     UNREACHABLE
   }
 
-  /** Leaves out the peers that were never dialled, and the host itself while it has no evidence. */
+  /**
+   * Returns the reachability by peer. Omits peers that were never dialled, and the host itself
+   * while its reachability is unknown.
+   */
   static Map<PeerId, Reachability> of(HostContext host, OwnAddresses.Published own) {
     Map<PeerId, Reachability> all = new HashMap<>();
     for (PeerId peer : host.store().peers()) {
@@ -48,7 +51,8 @@ public record Reachability(Kind kind, Optional<PeerId> relay, String detail) {
               link.connection().outbound()
                   ? "This machine dialled it at " + link.address() + "."
                   : "It dialled this machine from " + link.address() + ".");
-      case PUNCHED -> direct("Both machines dialled at once, through their NATs or firewalls.");
+      case PUNCHED ->
+          direct("Both machines dialled simultaneously, through their NATs or firewalls.");
       case RELAYED ->
           new Reachability(
               Kind.RELAYED,
@@ -57,14 +61,17 @@ public record Reachability(Kind kind, Optional<PeerId> relay, String detail) {
     };
   }
 
-  /** A connection that another peer dialled is proof; what peers observe is a hint. */
+  /**
+   * Infers the host's own reachability. An inbound connection proves that the host is reachable,
+   * whereas the addresses that peers observe are only a hint.
+   */
   private static Optional<Reachability> ofSelf(List<PeerLink> links, OwnAddresses.Published own) {
     List<PeerLink> accepted =
         links.stream()
             .filter(link -> link.path() == ConnectionPath.DIRECT && !link.connection().outbound())
             .toList();
     if (accepted.stream().anyMatch(PeerLink::isPublic)) {
-      return Optional.of(direct("Machines on the internet dial it."));
+      return Optional.of(direct("Machines on the internet can connect to it."));
     }
     Optional<InetAddress> outer =
         links.stream()
@@ -84,12 +91,12 @@ public record Reachability(Kind kind, Optional<PeerId> relay, String detail) {
           new Reachability(
               relay.isPresent() ? Kind.RELAYED : Kind.UNREACHABLE,
               relay,
-              "It is behind a NAT at %s that forwards no known port."
+              "It is behind a NAT at %s with no known port forwarding."
                   .formatted(outer.get().getHostAddress())));
     }
     return accepted.isEmpty()
         ? Optional.empty()
-        : Optional.of(direct("Machines in its network dial it."));
+        : Optional.of(direct("Machines on its local network can connect to it."));
   }
 
   private static Reachability direct(String detail) {

@@ -11,8 +11,8 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Counts what the host refuses and logs what an operator should know: the first refusal of each
- * reason at once, further ones together, so that a flood does not fill the log.
+ * Counts and logs the host's refusals. The first refusal for each reason is logged immediately, and
+ * later ones are aggregated, so that a flood cannot fill the log.
  */
 final class Refusals {
   private static final Logger LOG = LoggerFactory.getLogger(Refusals.class);
@@ -21,11 +21,11 @@ final class Refusals {
   private final HostObserver observer;
   private final Map<HostRefusal, Unlogged> unlogged = new EnumMap<>(HostRefusal.class);
 
-  /** When the last line of a reason was written. */
+  /** When each reason was last logged. */
   private final Map<HostRefusal, Long> loggedAt = new EnumMap<>(HostRefusal.class);
 
   /**
-   * Refusals of one reason that are not logged yet.
+   * Refusals of one reason that have not been logged yet.
    *
    * @param since when {@link #due} first saw these refusals, or 0 until then
    * @param detail the detail of the latest refusal, which is converted to text only when a line is
@@ -34,7 +34,7 @@ final class Refusals {
   private record Unlogged(long count, long since, Object detail) {}
 
   /**
-   * A line of the log.
+   * A log line that summarises the refusals for one reason.
    *
    * @param within the period in which the refusals were counted, at least a second
    */
@@ -44,12 +44,14 @@ final class Refusals {
     this.observer = observer;
   }
 
-  /** Counts and logs what was beyond a limit. */
+  /** Counts and logs a refusal caused by a resource limit. */
   void refused(LimitReached limit) {
     refused(HostRefusal.of(limit.limit()), limit);
   }
 
-  /** The same for a dial or a stream of this host; returns the exception for its caller. */
+  /**
+   * Counts and logs the refusal of an outbound dial or stream, and returns the exception to throw.
+   */
   DialException refusedDial(LimitReached limit) {
     refused(limit);
     return new DialException(DialException.Reason.LIMIT, limit.getMessage(), limit);
@@ -69,7 +71,7 @@ final class Refusals {
     observer.refused(reason);
   }
 
-  /** Writes the lines that are due. */
+  /** Writes the log lines that are due. */
   void tick(long now) {
     for (Line line : due(now)) {
       Object cause = line.detail() instanceof LimitReached e ? e.getMessage() : line.detail();
@@ -83,7 +85,7 @@ final class Refusals {
     }
   }
 
-  /** Takes the lines that are due. */
+  /** Removes and returns the log lines that are due. */
   synchronized List<Line> due(long now) {
     List<Line> lines = new ArrayList<>();
     new EnumMap<>(unlogged)

@@ -20,25 +20,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Dials and accepts connections through relays. It keeps a reservation at each connected peer that
- * relays. So two peers meet through any peer that both are connected with, and the next relay is
- * ready when one fails.
+ * Dials and accepts connections through relays. It holds a reservation at every connected relay.
+ * Two peers can therefore connect through any relay that they have in common, and a fallback is
+ * ready when a relay fails.
  */
 final class RelayClient {
   private static final Logger LOG = LoggerFactory.getLogger(RelayClient.class);
 
-  /** Relays that one dial asks. */
-  private static final int MAX_ASKED = 8;
+  /** Maximum number of relays tried per dial. */
+  private static final int MAX_RELAYS_PER_DIAL = 8;
 
-  /** Public relays in the signed record, for peers that are connected with none of ours. */
+  /**
+   * Maximum number of public relays listed in the signed record, for peers that have no relay in
+   * common with us.
+   */
   private static final int MAX_ANNOUNCED = 2;
 
-  /** Relays grant an hour or two. The date that they state would depend on both clocks. */
+  /**
+   * Renewal interval for reservations, which typically last an hour or two. The expiry that the
+   * relay returns is ignored because of possible clock skew.
+   */
   private static final Duration RENEWAL = Duration.ofMinutes(10);
 
   private static final Duration RETRY = Duration.ofSeconds(30);
 
-  /** A relay in use is given up sooner than other peers, since another one can replace it. */
+  /**
+   * Idle time after which a relay in use is pinged. An unresponsive relay is dropped sooner than
+   * other peers are, because another relay can take over.
+   */
   private static final Duration PING_AFTER = Duration.ofSeconds(3);
 
   private static final Duration MAX_SILENCE = Duration.ofSeconds(15);
@@ -64,7 +73,7 @@ final class RelayClient {
             new ProtocolBinding(RelayMessage.STOP_ID, RelayService.MAX_CIRCUITS / 2, this::accept));
   }
 
-  /** Renews and announces reservations, and watches the relays in use. */
+  /** Renews and announces reservations, and checks that the relays in use are still responding. */
   void tick() {
     List<PeerLink> links = host.table().all();
     reservations.keySet().removeIf(link -> !link.connection().usable());
@@ -95,7 +104,7 @@ final class RelayClient {
         && host.store().protocols(link.peer()).contains(RelayMessage.HOP_ID);
   }
 
-  /** Whether a relay holds a reservation of this host, made on this connection. */
+  /** Whether the relay has granted this host a reservation on this connection. */
   private boolean isGranted(PeerLink link) {
     Reservation known = reservations.get(link);
     return known != null && known.isGranted();
@@ -112,17 +121,17 @@ final class RelayClient {
   private void reserve(PeerLink link) {
     Deadline deadline = Deadline.after(host.times().negotiation());
     try (Stream stream = streams.openOn(link, List.of(RelayMessage.HOP_ID), deadline)) {
-      RelayMessage.ask(stream, RelayMessage.hop(RelayMessage.HOP_RESERVE), deadline);
+      RelayMessage.request(stream, RelayMessage.hop(RelayMessage.HOP_RESERVE), deadline);
       reservations.put(link, new Reservation(true, Deadline.after(RENEWAL)));
     } catch (IOException refused) {
       reservations.put(link, new Reservation(false, Deadline.after(RETRY)));
-      LOG.debug("{} grants no reservation", link.peer(), refused);
+      LOG.debug("{} did not grant a reservation", link.peer(), refused);
     }
   }
 
   /**
-   * The circuit addresses at which to look for a peer: first the relays that it names, then
-   * connected ones, of these first those that listen on the internet.
+   * Returns the circuit addresses to try for a peer: first the relays that it advertises, then the
+   * connected relays, with public ones first.
    */
   List<Multiaddr> routes(PeerId peer, List<Multiaddr> known) {
     List<PeerLink> connected = new ArrayList<>(reservations.keySet());
@@ -133,19 +142,17 @@ final class RelayClient {
         new ArrayList<>(
             known.stream()
                 .filter(address -> address.relay().isPresent())
-                .limit(MAX_ASKED / 2)
+                .limit(MAX_RELAYS_PER_DIAL / 2)
                 .toList());
     connected.forEach(link -> all.add(Circuit.through(link)));
     Set<PeerId> asked = new HashSet<>(List.of(peer, host.self()));
     return all.stream()
         .filter(address -> Circuit.relayOf(address).filter(asked::add).isPresent())
-        .limit(MAX_ASKED)
+        .limit(MAX_RELAYS_PER_DIAL)
         .toList();
   }
 
-  /**
-   * Dials a peer at one of its {@link #routes}, and the relay before that if it is not connected.
-   */
+  /** Dials a peer at one of its {@link #routes}, first connecting to the relay if necessary. */
   PeerLink dial(PeerId peer, Multiaddr route, Deadline deadline, AtomicBoolean decided)
       throws IOException {
     PeerId id = Circuit.relayOf(route).orElseThrow();
@@ -161,7 +168,7 @@ final class RelayClient {
     Connector.Opener opener =
         () -> {
           Stream stream = streams.openOn(relay, List.of(RelayMessage.HOP_ID), deadline);
-          RelayMessage.ask(stream, RelayMessage.hopConnect(peer), deadline);
+          RelayMessage.request(stream, RelayMessage.hopConnect(peer), deadline);
           return new Circuit(stream, relay.connection());
         };
     return connector.dial(
@@ -171,7 +178,10 @@ final class RelayClient {
         decided);
   }
 
-  /** The handshake proves which peer dials, whatever the relay says. */
+  /**
+   * Accepts an inbound circuit. The source peer reported by the relay is not trusted; the handshake
+   * authenticates it.
+   */
   private void accept(Stream stream) throws IOException {
     RelayMessage request = RelayMessage.read(stream, Deadline.after(host.times().negotiation()));
     Optional<PeerLink> relay =

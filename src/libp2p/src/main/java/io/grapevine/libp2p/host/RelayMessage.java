@@ -15,12 +15,12 @@ import java.util.Arrays;
 import java.util.Optional;
 
 /**
- * A message of circuit relay v2 (libp2p specification "relay/circuit-v2"), as far as this host
- * reads it. The limits that a foreign relay states are skipped: such a connection is used until it
- * ends.
+ * The fields that this host uses from a circuit relay v2 message (libp2p specification
+ * "relay/circuit-v2"). Any limits that a relay advertises are ignored: the connection is used until
+ * it closes.
  *
  * @param peer the other end of a circuit
- * @param status a code of the specification; 0 if there is none
+ * @param status the status code; 0 if there is none
  */
 record RelayMessage(int type, Optional<PeerId> peer, int status) {
   static final String HOP_ID = "/libp2p/circuit/relay/0.2.0/hop";
@@ -34,16 +34,16 @@ record RelayMessage(int type, Optional<PeerId> peer, int status) {
 
   private static final int MAX_BYTES = 4096;
 
-  /** The answers to a request. */
+  /** The status codes of a response. */
   enum Status {
-    OK(100, "agrees"),
+    OK(100, "accepted the request"),
     RESERVATION_REFUSED(200, "has too many reservations"),
     RESOURCE_LIMIT_EXCEEDED(201, "has too many circuits"),
-    PERMISSION_DENIED(202, "denies it"),
-    CONNECTION_FAILED(203, "gets no answer from the peer"),
+    PERMISSION_DENIED(202, "denied the request"),
+    CONNECTION_FAILED(203, "could not reach the peer"),
     NO_RESERVATION(204, "is not connected with the peer"),
-    MALFORMED_MESSAGE(400, "cannot read the request"),
-    UNEXPECTED_MESSAGE(401, "does not expect the request");
+    MALFORMED_MESSAGE(400, "could not parse the request"),
+    UNEXPECTED_MESSAGE(401, "did not expect the request");
 
     final int code;
     private final String meaning;
@@ -58,12 +58,12 @@ record RelayMessage(int type, Optional<PeerId> peer, int status) {
     return HopMessage.newBuilder().setType(type).build();
   }
 
-  /** Asks a relay for a circuit to the target. */
+  /** Builds the request to a relay for a circuit to the target. */
   static HopMessage hopConnect(PeerId target) {
     return HopMessage.newBuilder().setType(HOP_CONNECT).setPeer(encode(target)).build();
   }
 
-  /** Asks the target to accept a circuit from the source. */
+  /** Builds the request to the target to accept a circuit from the source. */
   static StopMessage stopConnect(PeerId source) {
     return StopMessage.newBuilder().setType(STOP_CONNECT).setPeer(encode(source)).build();
   }
@@ -76,7 +76,7 @@ record RelayMessage(int type, Optional<PeerId> peer, int status) {
         .build();
   }
 
-  /** The answer on a stream of either protocol. */
+  /** Builds a status response for the stream's protocol, either hop or stop. */
   static Message answer(Stream stream, Status status) {
     return isHop(stream)
         ? HopMessage.newBuilder().setType(HOP_STATUS).setStatus(status.code).build()
@@ -92,7 +92,7 @@ record RelayMessage(int type, Optional<PeerId> peer, int status) {
   }
 
   /** Sends a request, and resets the stream unless the answer is OK. */
-  static void ask(Stream stream, Message request, Deadline deadline) throws IOException {
+  static void request(Stream stream, Message request, Deadline deadline) throws IOException {
     try {
       write(stream, request);
       int code = read(stream, deadline).status;
@@ -102,7 +102,7 @@ record RelayMessage(int type, Optional<PeerId> peer, int status) {
                 .filter(known -> known.code == code)
                 .map(known -> known.meaning)
                 .findFirst()
-                .orElse("answers " + code);
+                .orElse("returned status " + code);
         throw new DialException(DialException.Reason.REFUSED, "the relay " + meaning);
       }
     } catch (IOException failed) {
@@ -111,7 +111,7 @@ record RelayMessage(int type, Optional<PeerId> peer, int status) {
     }
   }
 
-  /** Reads one message, and nothing of the circuit that follows it. */
+  /** Reads one message without consuming any of the circuit data that follows it. */
   static RelayMessage read(Stream stream, Deadline deadline) throws IOException {
     byte[] encoded = LengthPrefixed.read(deadline.limit(stream), MAX_BYTES);
     if (isHop(stream)) {

@@ -21,27 +21,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The relay of circuit relay v2: it joins a stream of one peer with a stream to another that has a
- * reservation. It sees encrypted bytes only, and never dials.
+ * The server side of circuit relay v2. It connects a stream from one peer to a stream to another
+ * peer that holds a reservation. It only sees encrypted bytes, and never dials.
  *
- * <p>A circuit may carry any number of bytes for any time, so the limits are counts. Bytes wait in
- * the windows of the two streams, which count against the memory of their peers, and Yamux lets the
- * circuits of a connection take turns.
+ * <p>Circuits are limited in number, but not in duration or volume. Data in transit is buffered in
+ * the two streams' windows and is charged to their peers' memory budgets. Yamux schedules the
+ * circuits of a connection round-robin.
  */
 final class RelayService {
   static final int MAX_RESERVATIONS = 256;
   static final int MAX_CIRCUITS = 512;
 
-  /** Circuits that one peer has begun; never more than are free. */
+  /**
+   * Maximum number of circuits that one peer may open. It is further capped by the number of free
+   * circuits.
+   */
   static final int CIRCUITS_PER_PEER = 64;
 
-  /** From one peer to another. More than one is normal while a lost one has not timed out. */
+  /**
+   * Maximum number of circuits from one peer to another. More than one is allowed, because a dead
+   * circuit may not have timed out yet.
+   */
   static final int CIRCUITS_PER_PAIR = 4;
 
   private static final Logger LOG = LoggerFactory.getLogger(RelayService.class);
   private static final Duration RESERVATION_LIFE = Duration.ofHours(1);
 
-  /** Each implementation pings a quiet connection more often. */
+  /**
+   * Idle timeout of a circuit. All implementations ping an idle connection more often than this.
+   */
   private static final Duration MAX_IDLE = Duration.ofMinutes(2);
 
   private static final int BUFFER_BYTES = 16 << 10;
@@ -60,7 +68,7 @@ final class RelayService {
   private record Ends(PeerId from, PeerId to) {}
 
   /**
-   * @param clock the clock that dates the vouchers
+   * @param clock the clock for the expiry times of vouchers
    */
   RelayService(HostContext host, OutboundStreams streams, OwnAddresses own, InstantSource clock) {
     this.host = host;
@@ -70,7 +78,8 @@ final class RelayService {
   }
 
   void register() {
-    // The further streams are for reservations and refusals.
+    // Allow twice as many streams as circuits, so that a peer at its circuit limit can still renew
+    // its reservation or receive a refusal.
     host.protocols()
         .register(new ProtocolBinding(RelayMessage.HOP_ID, 2 * CIRCUITS_PER_PEER, this::serve));
   }
@@ -142,9 +151,9 @@ final class RelayService {
       Stream target;
       try {
         target = streams.openOn(link.orElseThrow(), List.of(RelayMessage.STOP_ID), deadline);
-        RelayMessage.ask(target, RelayMessage.stopConnect(ends.from()), deadline);
+        RelayMessage.request(target, RelayMessage.stopConnect(ends.from()), deadline);
       } catch (IOException refused) {
-        LOG.debug("{} takes no circuit from {}", ends.to(), ends.from(), refused);
+        LOG.debug("{} refused a circuit from {}", ends.to(), ends.from(), refused);
         answer(source, Status.CONNECTION_FAILED);
         return;
       }
@@ -165,7 +174,7 @@ final class RelayService {
       host.refusals()
           .refused(
               HostRefusal.STREAMS_PER_PROTOCOL_LIMIT,
-              "too many relayed connections begin at " + ends.from());
+              "too many relayed connections from " + ends.from());
       return Status.RESOURCE_LIMIT_EXCEEDED;
     }
     circuits.add(ends);

@@ -1,11 +1,16 @@
 package io.grapevine.libp2p.host;
 
-/** The part that a host takes in circuit relay. */
+/** A host's role in circuit relay. */
 public enum Relaying {
-  /** It has direct connections only. */
+  /** The host uses only direct connections. */
   NONE,
-  /** It dials and accepts connections through relays, and replaces them by direct ones. */
+  /**
+   * The host dials and accepts connections through relays, and tries to upgrade them to direct
+   * ones.
+   */
   CLIENT,
-  /** It also relays for each peer that may connect with it. */
+  /**
+   * Like {@link #CLIENT}, and the host also acts as a relay for every peer that may connect to it.
+   */
   CLIENT_AND_RELAY,
 }

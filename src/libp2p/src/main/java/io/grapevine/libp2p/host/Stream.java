@@ -7,60 +7,59 @@ import java.io.OutputStream;
 import java.time.Duration;
 
 /**
- * A two-way byte stream to a protocol of another peer. It is safe for one reading and one writing
- * thread at a time; both may be virtual threads, which may be interrupted: an interrupted call
- * throws {@link java.io.InterruptedIOException} and leaves the connection alone.
+ * A bidirectional byte stream to a protocol handler on another peer. One thread may read while
+ * another writes, and both may be virtual threads. An interrupted call throws {@link
+ * java.io.InterruptedIOException} and does not affect the connection.
  *
- * <p>A read or write that waits longer than its time-out throws {@link
+ * <p>A read or write that waits longer than its timeout throws {@link
  * java.net.SocketTimeoutException}; the stream stays usable. After a reset by either side, both
  * directions throw {@link java.net.SocketException}.
  */
 public interface Stream extends AutoCloseable {
-  /** The peer at the other end, as proven by the handshake of the connection. */
+  /** Returns the remote peer, as authenticated by the connection's handshake. */
   PeerId remotePeer();
 
   /** The protocol id that both ends agreed on. */
   String protocol();
 
   /**
-   * Bytes from the remote; ends (-1) when the remote has closed its write side. Always the same
-   * object.
+   * Returns the input stream, which reaches EOF when the remote has closed its write side. Always
+   * returns the same instance.
    */
   InputStream input();
 
   /**
-   * Bytes to the remote. What is written is buffered and sent at {@link OutputStream#flush}, at
-   * {@link #closeWrite} or when the buffer is full; a write waits while the buffer is full and the
-   * remote does not read. Closing it is {@link #closeWrite}.
+   * Returns the output stream. Data is buffered until {@link OutputStream#flush} or {@link
+   * #closeWrite} is called or the buffer is full. A write blocks while the buffer is full and the
+   * remote is not reading. Closing the output is equivalent to {@link #closeWrite}.
    */
   OutputStream output();
 
-  /** The longest that one read waits for a byte; 30 s until it is changed. */
+  /** Sets how long a read may block. The default is 30 seconds. */
   void readTimeout(Duration timeout);
 
-  /** The longest that one write waits for room; 30 s until it is changed. */
+  /** Sets how long a write may block waiting for buffer space. The default is 30 seconds. */
   void writeTimeout(Duration timeout);
 
-  /** Flushes and ends our direction; the remote may still send. */
+  /** Flushes and closes the write side. The remote can still send. */
   void closeWrite() throws IOException;
 
   /**
-   * Ends both directions at once; what is buffered on either side is lost. Never blocks, and does
-   * no harm if repeated.
+   * Aborts both directions immediately and discards buffered data on both sides. Non-blocking and
+   * idempotent.
    */
   void reset();
 
   /**
-   * Ends the stream in order: flushes and closes our direction, discards what the remote still
-   * sends, and resets the stream if the remote does not end its direction in time. Never blocks,
-   * and does no harm if repeated.
+   * Closes the stream gracefully: flushes, closes the write side and discards further input. The
+   * stream is reset if the remote does not close its side in time. Non-blocking and idempotent.
    */
   @Override
   void close();
 
   /**
-   * Whether the connection closes after its last stream, or may be broken. A long-lived protocol
-   * should move to a new stream.
+   * Whether the connection is draining or may be broken. If so, a long-lived protocol should move
+   * to a new stream.
    */
   default boolean goingAway() {
     return false;

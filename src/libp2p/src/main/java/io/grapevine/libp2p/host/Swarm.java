@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Port: connections and streams, as each libp2p stack has them. {@link Host} is the one of this
- * stack. Safe for use by many threads.
+ * The connection and stream API that every libp2p stack provides. {@link Host} is this stack's
+ * implementation. Implementations are thread-safe.
  */
 public interface Swarm extends AutoCloseable {
   default PeerId peerId() {
@@ -21,37 +21,41 @@ public interface Swarm extends AutoCloseable {
 
   KeyPair keyPair();
 
-  /** The announced addresses, with real ports and without peer id; empty before the start. */
+  /**
+   * Returns the announced addresses, with actual ports and without a peer id. Empty until the host
+   * has started.
+   */
   List<Multiaddr> addresses();
 
-  /** This host's addresses in a record signed by it, as Identify sends it. */
+  /** Returns this host's signed peer record, as sent by Identify. */
   SignedEnvelope signedRecord();
 
   /**
-   * Serves a protocol from now on. Connected peers are informed.
+   * Registers a protocol handler and notifies connected peers.
    *
-   * @throws IllegalStateException if it is served already, or too many are
+   * @throws IllegalStateException if the protocol is already registered, or there are too many
+   *     protocols
    */
   void register(ProtocolBinding binding);
 
   /**
-   * Connects with a peer unless it is connected. The addresses are kept, and tried together with
-   * the known ones. The caller vouches for them. Addresses that other peers have stated belong to
-   * {@link Host#connectStated}, which limits the dials.
+   * Connects to a peer unless it is already connected. The addresses are stored and tried along
+   * with the known ones. They are trusted, so use {@link Host#connectStated}, which rate-limits
+   * dials, for addresses learned from other peers.
    *
-   * @throws DialException with the reason if it does not succeed
+   * @throws DialException if the connection cannot be established
    */
   void connect(PeerId peer, List<Multiaddr> addresses, Duration timeout) throws IOException;
 
-  /** Stores the addresses of a checked record for {@code life}, unless a newer record is known. */
+  /** Stores the addresses of a verified record for {@code life}, unless a newer record is known. */
   void remember(PeerRecord signed, Duration life);
 
   /**
-   * Opens a stream for the first of the protocols that the peer speaks; dials the peer's known
-   * addresses if it is not connected. A protocol that Identify has named is used without
-   * negotiation; if the peer refuses it, the first read throws.
+   * Opens a stream for the first of the protocols that the peer supports, dialling the peer's known
+   * addresses if it is not connected. A protocol that the peer advertised through Identify is used
+   * without waiting for confirmation; if the peer rejects it, the first read throws.
    *
-   * @throws DialException with the reason if it does not succeed
+   * @throws DialException if the stream cannot be opened
    */
   Stream open(PeerId peer, List<String> protocolIds, Duration timeout) throws IOException;
 
@@ -65,17 +69,17 @@ public interface Swarm extends AutoCloseable {
   }
 
   /**
-   * Keeps the connections of a peer when there are too many, until {@link #unprotect} is called
-   * with the same tag. A stack that closes none ignores this.
+   * Exempts a peer's connections from trimming until {@link #unprotect} is called with the same
+   * tag. Has no effect in a stack that does not trim connections.
    */
   default void protect(PeerId peer, String tag) {}
 
-  /** Removes a tag of a peer. The peer stays protected while it has other tags. */
+  /** Removes a protection tag. The peer stays protected while it has other tags. */
   default void unprotect(PeerId peer, String tag) {}
 
   /**
-   * Adds a listener for future events; peers that are connected already are not reported to it. A
-   * stack without such events ignores this.
+   * Adds a listener for future events. It is not notified of peers that are already connected. Has
+   * no effect in a stack that does not emit these events.
    */
   default void addListener(PeerListener listener) {}
 

@@ -11,9 +11,9 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 
 /**
- * Closes the least useful connections when there are too many. Such a connection takes no new
- * streams, and closes after its last stream or after a time limit. Connections of protected peers
- * stay, those of preferred peers go last.
+ * Closes the least useful connections when there are too many. A trimmed connection accepts no new
+ * streams, and closes after its last stream or a timeout. Protected peers are exempt, and preferred
+ * peers are trimmed last.
  */
 final class Trimmer {
   private static final Comparator<Candidate<?>> LEAST_USEFUL_FIRST =
@@ -24,7 +24,7 @@ final class Trimmer {
   private final HostConfig.Trimming config;
   private final Refusals refusals;
 
-  /** Only the owner of the host adds entries. */
+  /** Needs no size limit, because only the application adds entries. */
   private final Set<Protection> protections = ConcurrentHashMap.newKeySet();
 
   private final List<Supplier<Set<PeerId>>> preferences = new CopyOnWriteArrayList<>();
@@ -32,7 +32,7 @@ final class Trimmer {
   /**
    * A connection that may be closed.
    *
-   * @param spared whether its peer is protected, or it is too young
+   * @param spared whether its peer is protected, or it is still within the grace period
    * @param idleNanos the time since a stream was opened on it
    */
   record Candidate<T>(
@@ -75,7 +75,7 @@ final class Trimmer {
       if (link.drain()) {
         refusals.refused(
             HostRefusal.TRIMMED,
-            "%s connections are open, and the one with %s is little used"
+            "%s connections are open, so the little-used one to %s is being closed"
                 .formatted(kept.size(), link.peer()));
       }
     }
@@ -92,8 +92,9 @@ final class Trimmer {
   }
 
   /**
-   * Chooses up to {@code count} connections: first those without streams, then those with, then
-   * those of preferred peers; within each group the longest idle first.
+   * Chooses up to {@code count} connections: first those without streams, then those with streams,
+   * and finally those of preferred peers. Within each group, the connection that has been idle
+   * longest comes first.
    */
   static <T> List<T> leastUseful(Collection<Candidate<T>> candidates, int count) {
     return candidates.stream()

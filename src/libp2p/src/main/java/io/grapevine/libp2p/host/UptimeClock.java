@@ -4,8 +4,8 @@ import java.time.Instant;
 import java.time.InstantSource;
 
 /**
- * A clock that never goes back, and whose instants are not the time of the day. All waits and
- * lifetimes use it. The wall clock is only for numbers that must grow across restarts.
+ * A monotonic clock whose instants are unrelated to wall-clock time. It is used for all timeouts
+ * and TTLs. The wall clock is used only for numbers that must increase across restarts.
  */
 public final class UptimeClock implements InstantSource {
   @Override

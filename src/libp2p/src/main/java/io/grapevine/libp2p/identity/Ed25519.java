@@ -9,7 +9,8 @@ import io.grapevine.libp2p.multiformats.MalformedException;
 import org.bouncycastle.math.ec.rfc8032.Ed25519.PublicPoint;
 
 /**
- * Ed25519 (RFC 8032) by BouncyCastle's lightweight API, which is eight times faster than the JDK.
+ * Ed25519 (RFC 8032) using BouncyCastle's lightweight API, which is eight times faster than the
+ * JDK's implementation.
  */
 final class Ed25519 {
   static final int SEED_BYTES = 32;
@@ -18,7 +19,7 @@ final class Ed25519 {
 
   private Ed25519() {}
 
-  /** The public key of a seed. */
+  /** Derives the public key from a seed. */
   static byte[] publicKey(byte[] seed) {
     byte[] key = new byte[PUBLIC_KEY_BYTES];
     generatePublicKey(seed, 0, key, 0);
@@ -34,9 +35,10 @@ final class Ed25519 {
   }
 
   /**
-   * Decodes a public key once for many checks.
+   * Decodes a public key into a reusable verifier.
    *
-   * @throws MalformedException if the bytes are no point of the curve, or one of small order
+   * @throws MalformedException if the bytes are not a point on the curve, or the point has small
+   *     order
    */
   static Verifier verifier(byte[] publicKey) throws MalformedException {
     if (publicKey.length != PUBLIC_KEY_BYTES) {
@@ -44,7 +46,7 @@ final class Ed25519 {
     }
     PublicPoint point = validatePublicKeyPartialExport(publicKey, 0);
     if (point == null) {
-      throw new MalformedException("Ed25519 key is not a point of the curve");
+      throw new MalformedException("Ed25519 key is not a point on the curve");
     }
     return (message, signature) ->
         signature.length == SIGNATURE_BYTES

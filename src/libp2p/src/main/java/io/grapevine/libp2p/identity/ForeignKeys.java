@@ -15,18 +15,18 @@ import java.util.Arrays;
 import java.util.HexFormat;
 
 /**
- * Key types that other implementations use and Grapevine only verifies. Keys are
- * SubjectPublicKeyInfo in DER, signatures are over SHA-256.
+ * Verifies signatures for key types that only other implementations use. Keys are DER-encoded
+ * SubjectPublicKeyInfo structures, and signatures use SHA-256.
  */
 final class ForeignKeys {
   private static final int MIN_RSA_BITS = 2048;
 
-  /** Larger keys cost too much processor time to verify (CVE-2023-39533). */
+  /** Maximum RSA key size. Larger keys take too much CPU time to verify (CVE-2023-39533). */
   private static final int MAX_RSA_BITS = 8192;
 
   private static final int MAX_RSA_EXPONENT_BITS = 32;
 
-  /** What comes before the two coordinates of an uncompressed point on P-256. */
+  /** The DER prefix that precedes the two coordinates of an uncompressed P-256 point. */
   private static final byte[] P256_PREFIX =
       HexFormat.of().parseHex("3059301306072a8648ce3d020106082a8648ce3d03010703420004");
 
@@ -34,13 +34,13 @@ final class ForeignKeys {
 
   private ForeignKeys() {}
 
-  /** RSA with signatures of PKCS#1 v1.5. */
+  /** Returns a verifier for RSA PKCS#1 v1.5 signatures. */
   static Verifier rsa(byte[] der) throws MalformedException {
     RSAPublicKey key = (RSAPublicKey) parse("RSA", der);
     int bits = key.getModulus().bitLength();
     if (bits < MIN_RSA_BITS || bits > MAX_RSA_BITS) {
       throw new MalformedException(
-          "RSA key has %s bits, allowed are %s to %s".formatted(bits, MIN_RSA_BITS, MAX_RSA_BITS));
+          "RSA key has %s bits, expected %s to %s".formatted(bits, MIN_RSA_BITS, MAX_RSA_BITS));
     }
     if (key.getPublicExponent().bitLength() > MAX_RSA_EXPONENT_BITS) {
       throw new MalformedException(
@@ -60,7 +60,7 @@ final class ForeignKeys {
     }
     ECPublicKey key = (ECPublicKey) parse("EC", der);
     if (!isOnCurve(key.getW(), key.getParams().getCurve())) {
-      throw new MalformedException("ECDSA key is not a point of the curve");
+      throw new MalformedException("ECDSA key is not a point on the curve");
     }
     return Verifier.of(key, "SHA256withECDSA");
   }

@@ -11,9 +11,9 @@ import java.security.SecureRandom;
 import java.util.Set;
 
 /**
- * The file with the identity of a peer: the private key in protobuf form, readable by its owner
- * only. It is written atomically and never overwritten. Processes that create it at the same time
- * get the same identity.
+ * The file that stores a peer's identity. It contains the protobuf-encoded private key, and only
+ * its owner can read it. It is written atomically and never overwritten. Processes that create it
+ * at the same time get the same identity.
  */
 public final class KeyFile {
 
@@ -26,7 +26,7 @@ public final class KeyFile {
    * Reads the identity, or creates one if there is no file yet; missing directories are created.
    *
    * @throws KeyFileException if the file or its directory cannot be read or written, the file is
-   *     not a valid key, or others than its owner have access to it
+   *     not a valid key, or users other than its owner can access it
    */
   public static KeyPair loadOrCreate(Path file) throws KeyFileException {
     Path absolute = file.toAbsolutePath();
@@ -48,7 +48,7 @@ public final class KeyFile {
       throw e;
     } catch (MalformedException e) {
       throw new KeyFileException(
-          ("The key file %s is broken: %s. Restore it from a backup, or move it away and start"
+          ("The key file %s is corrupt: %s. Restore it from a backup, or move it away and start"
                   + " again to get a new identity.")
               .formatted(file, e.getMessage()),
           e);
@@ -67,7 +67,7 @@ public final class KeyFile {
     Set<PosixFilePermission> permissions = Files.getPosixFilePermissions(file);
     if (permissions.stream().anyMatch(OTHERS::contains)) {
       throw new KeyFileException(
-          ("The key file %s has the mode %s, so others than its owner have access to the private"
+          ("The key file %s has the mode %s, so other users have access to the private"
                   + " key. Run: chmod 600 %s")
               .formatted(file, PosixFilePermissions.toString(permissions), file));
     }

@@ -7,17 +7,17 @@ import io.grapevine.libp2p.wire.TypedKey;
 import java.util.Arrays;
 
 /**
- * The protobuf around a public or a private key: type (1) and key bytes (2). Since peer ids are
- * hashes of it there is exactly one encoding: both fields, in order, shortest varints, nothing
- * else.
+ * The protobuf wrapper of a public or private key, with the type in field 1 and the key bytes in
+ * field 2. Peer ids are hashes of this message, so only the canonical encoding is valid: both
+ * fields in order, minimal varints, and no other fields.
  *
- * @param keyBytes the key in the form of its type
+ * @param keyBytes the key in its type-specific encoding
  */
 // The array is an immutable value by contract.
 @SuppressWarnings("ArrayRecordComponent")
 record KeyMessage(KeyType type, byte[] keyBytes) {
 
-  /** Longest encoding accepted, of either half. */
+  /** Maximum encoded size of a public or private key, in bytes. */
   static final int MAX_BYTES = PublicKey.MAX_ENCODED_BYTES;
 
   static KeyMessage decode(byte[] encoded) throws MalformedException {
@@ -30,7 +30,7 @@ record KeyMessage(KeyType type, byte[] keyBytes) {
     }
     KeyMessage message = new KeyMessage(KeyType.ofCode(key.getType()), key.getData().toByteArray());
     if (!Arrays.equals(message.encode(), encoded)) {
-      throw new MalformedException("key is not in its only valid encoding");
+      throw new MalformedException("key is not canonically encoded");
     }
     return message;
   }

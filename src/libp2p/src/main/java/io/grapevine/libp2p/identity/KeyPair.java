@@ -7,8 +7,8 @@ import java.security.SecureRandom;
 import java.util.Arrays;
 
 /**
- * The Ed25519 identity of this peer. It signs, and its text never contains the private key. Safe
- * for use by many threads.
+ * The Ed25519 identity of this peer, used for signing. {@link #toString} never reveals the private
+ * key. Thread-safe.
  */
 public final class KeyPair {
 
@@ -25,14 +25,14 @@ public final class KeyPair {
     try {
       this.publicKey = PublicKey.decode(new KeyMessage(KeyType.ED25519, rawPublicKey).encode());
     } catch (MalformedException e) {
-      throw new IllegalStateException("a derived key is a point of the curve", e);
+      throw new IllegalStateException("the derived public key is invalid", e);
     }
   }
 
-  /** The identity that 32 secret random bytes stand for. */
+  /** Derives a key pair from a secret 32-byte seed. */
   public static KeyPair fromSeed(byte[] seed) {
     if (seed.length != SEED) {
-      throw new IllegalArgumentException("a seed has " + SEED + " bytes");
+      throw new IllegalArgumentException("a seed must have " + SEED + " bytes");
     }
     return new KeyPair(seed.clone());
   }
@@ -48,7 +48,7 @@ public final class KeyPair {
    * Reads the protobuf form in which libp2p implementations store private keys: seed and public key
    * (64 bytes), or the old form that repeats the public key (96 bytes).
    *
-   * @throws MalformedException if it is not the one valid encoding of an Ed25519 key, or its public
+   * @throws MalformedException if it is not the canonical encoding of an Ed25519 key, or its public
    *     part does not belong to the seed
    */
   public static KeyPair decodePrivateKey(byte[] encoded) throws MalformedException {
@@ -71,7 +71,7 @@ public final class KeyPair {
     return pair;
   }
 
-  /** The protobuf form of the private key, 68 bytes; a secret. */
+  /** Returns the 68-byte protobuf encoding of the private key, which must be kept secret. */
   public byte[] encodedPrivateKey() {
     byte[] bytes = ByteBuffer.allocate(SEED + PUBLIC).put(seed).put(rawPublicKey).array();
     return new KeyMessage(KeyType.ED25519, bytes).encode();
@@ -82,7 +82,6 @@ public final class KeyPair {
     return publicKey.peerId();
   }
 
-  /** The public key. */
   public PublicKey publicKey() {
     return publicKey;
   }

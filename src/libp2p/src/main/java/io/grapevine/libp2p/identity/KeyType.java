@@ -3,7 +3,7 @@ package io.grapevine.libp2p.identity;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import java.util.Arrays;
 
-/** Kinds of keys and their numbers (libp2p specification "Peer Ids and Keys"). */
+/** The key types and their numeric codes (libp2p specification "Peer Ids and Keys"). */
 public enum KeyType {
   RSA(0),
   ED25519(1),

@@ -15,13 +15,16 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** What the modes 600 and 700 are on Unix: an access control list that names only this user. */
+/**
+ * Restricts a file's access control list to the current user. This is the Windows equivalent of
+ * modes 600 and 700.
+ */
 public final class OwnerAcl {
   private OwnerAcl() {}
 
   /**
-   * Replaces the list of a file or a directory that this process has just created. What is created
-   * in such a directory inherits the list. It does nothing on Unix, or on a disk without ACLs.
+   * Replaces the ACL of a file or directory that this process has just created. New entries in such
+   * a directory inherit the ACL. Does nothing on Unix, or on a file system without ACLs.
    */
   public static void apply(Path path) throws IOException {
     AclFileAttributeView view = Files.getFileAttributeView(path, AclFileAttributeView.class);
@@ -36,7 +39,7 @@ public final class OwnerAcl {
       entry.setFlags(FILE_INHERIT, DIRECTORY_INHERIT);
     }
     try {
-      // In an elevated process the owner is the group of administrators, and not the user.
+      // Add the user explicitly: in an elevated process, the owner is the Administrators group.
       view.setAcl(
           Stream.concat(Stream.of(view.getOwner()), user(path).stream())
               .distinct()
@@ -49,7 +52,10 @@ public final class OwnerAcl {
     }
   }
 
-  /** The bare name comes last, since it may also be that of the computer. */
+  /**
+   * Looks up the current user. The domain-qualified name is tried first, because the bare name may
+   * also match the computer.
+   */
   private static Optional<UserPrincipal> user(Path path) {
     String name = System.getProperty("user.name");
     for (String account : List.of(System.getenv("USERDOMAIN") + "\\" + name, name)) {
@@ -57,7 +63,7 @@ public final class OwnerAcl {
         return Optional.of(
             path.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName(account));
       } catch (IOException unknown) {
-        // The owner is this user in all but elevated processes.
+        // Harmless: except in elevated processes, the file's owner is already this user.
       }
     }
     return Optional.empty();

@@ -13,37 +13,35 @@ import java.util.List;
  * The addresses of a peer (libp2p RFC 0003). A record is valid only in an envelope that the same
  * peer has signed.
  *
- * @param sequence the sequence number, which grows with every new record of the peer; an older one
- *     must not replace a newer one
- * @param addresses where the peer can be reached, by its own statement; at most {@link
- *     #MAX_ADDRESSES}
+ * @param sequence the sequence number, which increases with every new record from the peer; an
+ *     older record must not replace a newer one
+ * @param addresses the addresses that the peer advertises; at most {@link #MAX_ADDRESSES}
  */
 public record PeerRecord(PeerId peerId, long sequence, List<Multiaddr> addresses) {
 
-  /** Most addresses of one record; further ones are ignored. */
+  /** Maximum number of addresses in a record. Further ones are ignored when decoding. */
   public static final int MAX_ADDRESSES = 64;
 
-  // The domain and type of the deployed implementations; the text of the RFC has placeholders.
+  // The domain and type that existing implementations use. The RFC only has placeholders.
   private static final String DOMAIN = "libp2p-peer-record";
   private static final byte[] PAYLOAD_TYPE = {0x03, 0x01};
 
   private static final int MAX_PEER_ID_BYTES = 64;
 
-  /** Checks the limits. */
   public PeerRecord {
     if (sequence < 0) {
       throw new IllegalArgumentException("sequence is negative: " + sequence);
     }
     addresses = List.copyOf(addresses);
     if (addresses.size() > MAX_ADDRESSES) {
-      throw new IllegalArgumentException(addresses.size() + " addresses are too many");
+      throw new IllegalArgumentException(addresses.size() + " addresses exceed the limit");
     }
   }
 
-  /** The record in an envelope signed by the peer itself. */
+  /** Signs this record with the peer's own key and returns the envelope. */
   public SignedEnvelope seal(KeyPair keyPair) {
     if (!keyPair.peerId().equals(peerId)) {
-      throw new IllegalArgumentException("a peer signs only its own record");
+      throw new IllegalArgumentException("a peer can only sign its own record");
     }
     PeerRecordPayload.Builder payload =
         PeerRecordPayload.newBuilder()
@@ -56,7 +54,8 @@ public record PeerRecord(PeerId peerId, long sequence, List<Multiaddr> addresses
   }
 
   /**
-   * Reads a record out of its envelope. Addresses of unknown kinds are left out.
+   * Verifies an envelope and decodes the record in it. Addresses with unknown protocols are
+   * skipped.
    *
    * @throws MalformedException if the envelope or the record cannot be read, the signature is
    *     wrong, or the signer is not the peer that the record is about

@@ -9,16 +9,16 @@ import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 
-/** The public key of a peer: verifies its signatures. Safe for use by many threads. */
+/** A peer's public key, used to verify its signatures. Thread-safe. */
 public final class PublicKey {
-  /** Longest protobuf form accepted; an RSA key of 8192 bits has about 1070 bytes. */
+  /** Maximum encoded size in bytes. An 8192-bit RSA key takes about 1070 bytes. */
   public static final int MAX_ENCODED_BYTES = 2048;
 
   private static final int MAX_DECODED = 1_024;
 
   /**
-   * Keys that were decoded lately, each at the place of its hash: every message names its author,
-   * and decoding a key costs a good part of a signature check.
+   * Direct-mapped cache of recently decoded keys, indexed by hash. Every message carries its
+   * author's key, and decoding it is a significant part of the cost of verifying a signature.
    */
   private static final AtomicReferenceArray<PublicKey> DECODED =
       new AtomicReferenceArray<>(MAX_DECODED);
@@ -28,12 +28,12 @@ public final class PublicKey {
   private final Verifier verifier;
   private final PeerId peerId;
 
-  /** Checks signatures of one key. Safe for use by many threads. */
+  /** Verifies signatures made with one key. Thread-safe. */
   @FunctionalInterface
   interface Verifier {
     boolean verify(byte[] message, byte[] signature);
 
-    /** Checks with an algorithm of the JDK. */
+    /** Returns a verifier that uses the given JDK signature algorithm. */
     static Verifier of(java.security.PublicKey key, String algorithm) {
       return (message, signature) -> {
         try {
@@ -44,7 +44,7 @@ public final class PublicKey {
         } catch (SignatureException e) {
           return false;
         } catch (GeneralSecurityException e) {
-          throw new IllegalStateException("the key was accepted before", e);
+          throw new IllegalStateException("cannot use a key that was already validated", e);
         }
       };
     }
@@ -60,7 +60,7 @@ public final class PublicKey {
   /**
    * Reads the protobuf form. Ed25519, RSA of 2048 to 8192 bits and ECDSA on P-256 are supported.
    *
-   * @throws MalformedException if it is not the one valid encoding of a key of a supported type
+   * @throws MalformedException if it is not the canonical encoding of a key of a supported type
    */
   public static PublicKey decode(byte[] encoded) throws MalformedException {
     int place = Math.floorMod(Arrays.hashCode(encoded), MAX_DECODED);
@@ -84,7 +84,7 @@ public final class PublicKey {
   }
 
   /**
-   * The key that a peer id contains; empty if the id holds only a digest.
+   * Returns the key embedded in a peer id, or empty if the id contains only a digest.
    *
    * @throws MalformedException if the id contains no valid key
    */
@@ -93,12 +93,11 @@ public final class PublicKey {
     return inlined.isPresent() ? Optional.of(decode(inlined.get())) : Optional.empty();
   }
 
-  /** The type of the key. */
   public KeyType type() {
     return type;
   }
 
-  /** The protobuf form, of which there is exactly one; not to be modified. */
+  /** Returns the canonical protobuf encoding, which must not be modified. */
   public byte[] encoded() {
     return encoded;
   }
@@ -108,7 +107,9 @@ public final class PublicKey {
     return peerId;
   }
 
-  /** Whether the key's owner signed the message; a malformed signature is simply wrong. */
+  /**
+   * Whether the signature is valid for the message. Returns false if the signature is malformed.
+   */
   public boolean verify(byte[] message, byte[] signature) {
     return verifier.verify(message, signature);
   }

@@ -19,7 +19,7 @@ import java.util.concurrent.locks.LockSupport;
 
 /**
  * Writes files that only their owner can read. A write is atomic, and durable when it returns.
- * Missing directories are created for their owner only.
+ * Missing directories are created with owner-only permissions.
  */
 public final class SecretFile {
   private static final Set<PosixFilePermission> OWNER_ONLY =
@@ -30,37 +30,43 @@ public final class SecretFile {
 
   private SecretFile() {}
 
-  /** Writes a file unless there is one. Of several processes that do it at once, one wins. */
+  /**
+   * Creates the file unless it exists. If several processes race to create it, exactly one
+   * succeeds.
+   */
   public static void createIfAbsent(Path file, byte[] content) throws IOException {
     List<Path> directories = directoriesToSync(file);
-    Path draft = draft(file, content);
+    Path temp = writeTempFile(file, content);
     try {
-      publish(draft, file);
+      publish(temp, file);
     } catch (FileAlreadyExistsException faster) {
-      // The file of the other process counts.
+      // Another process created the file first, so keep its version.
     } finally {
-      Files.deleteIfExists(draft);
+      Files.deleteIfExists(temp);
     }
     sync(directories);
   }
 
-  /** Writes a file in place of the one that is there. */
+  /** Writes the file, atomically replacing any existing one. */
   public static void replace(Path file, byte[] content) throws IOException {
     List<Path> directories = directoriesToSync(file);
-    Path draft = draft(file, content);
+    Path temp = writeTempFile(file, content);
     try {
-      rename(draft, file);
+      rename(temp, file);
     } finally {
-      Files.deleteIfExists(draft);
+      Files.deleteIfExists(temp);
     }
     sync(directories);
   }
 
-  /** Windows refuses while another program reads the old file, so it gets a second for that. */
-  private static void rename(Path draft, Path file) throws IOException {
+  /**
+   * Renames atomically. On Windows this fails while another program has the target open, so it is
+   * retried for one second.
+   */
+  private static void rename(Path temp, Path file) throws IOException {
     for (int triesLeft = isPosix(file) ? 0 : 20; ; triesLeft--) {
       try {
-        Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
+        Files.move(temp, file, StandardCopyOption.ATOMIC_MOVE);
         return;
       } catch (FileSystemException inUse) {
         if (triesLeft == 0) {
@@ -71,7 +77,10 @@ public final class SecretFile {
     }
   }
 
-  /** The directories that get a new entry: that of the file, and those above missing ones. */
+  /**
+   * Returns the directories that need an fsync because they will gain an entry: the file's parent,
+   * and the parent of each missing directory.
+   */
   private static List<Path> directoriesToSync(Path file) {
     List<Path> directories = new ArrayList<>();
     for (Path at = file.toAbsolutePath().getParent(); at != null; at = at.getParent()) {
@@ -89,7 +98,7 @@ public final class SecretFile {
       try (FileChannel channel = FileChannel.open(directory)) {
         channel.force(true);
       } catch (IOException failed) {
-        // Some network file systems have no sync of a directory, and answer EINVAL.
+        // Some network file systems cannot fsync a directory and return EINVAL.
         if (!"Invalid argument".equals(failed.getMessage())) {
           throw failed;
         }
@@ -97,38 +106,41 @@ public final class SecretFile {
     }
   }
 
-  private static Path draft(Path file, byte[] content) throws IOException {
+  private static Path writeTempFile(Path file, byte[] content) throws IOException {
     Path parent = file.toAbsolutePath().getParent();
     if (parent == null) {
       throw new IOException(file + " is a directory");
     }
-    Path draft =
+    Path temp =
         Files.createTempFile(
             Files.createDirectories(parent, mode(parent, DIRECTORY)),
             ".key-",
             ".draft",
             mode(parent, OWNER_ONLY));
-    try (FileChannel channel = FileChannel.open(draft, StandardOpenOption.WRITE)) {
-      OwnerAcl.apply(draft);
+    try (FileChannel channel = FileChannel.open(temp, StandardOpenOption.WRITE)) {
+      OwnerAcl.apply(temp);
       ByteBuffer bytes = ByteBuffer.wrap(content);
       while (bytes.hasRemaining()) {
         channel.write(bytes);
       }
       channel.force(true);
     } catch (IOException failed) {
-      Files.deleteIfExists(draft);
+      Files.deleteIfExists(temp);
       throw failed;
     }
-    return draft;
+    return temp;
   }
 
-  /** Without hard links, two processes in the same instant may still collide. */
-  private static void publish(Path draft, Path file) throws IOException {
+  /**
+   * Gives the temporary file its final name, and fails if that exists. A hard link makes this
+   * atomic; the fallback without hard links has a small race.
+   */
+  private static void publish(Path temp, Path file) throws IOException {
     try {
-      Files.createLink(file, draft);
+      Files.createLink(file, temp);
     } catch (UnsupportedOperationException | FileSystemException noLink) {
-      // It fails, too, if the file exists.
-      Files.move(draft, file);
+      // Like createLink, this fails if the file exists.
+      Files.move(temp, file);
     }
   }
 

@@ -11,8 +11,8 @@ import java.nio.charset.StandardCharsets;
 
 /**
  * A payload with the key and signature of its author (libp2p RFC 0002). The signature covers
- * domain, payload type and payload, each behind its varint length, so that a signature for one
- * purpose is invalid for another.
+ * domain, payload type and payload, each prefixed with its varint length, so that a signature for
+ * one purpose is invalid for another.
  *
  * @param encoded the whole envelope as it is sent
  */
@@ -22,21 +22,21 @@ public record SignedEnvelope(
     PublicKey signer, byte[] payloadType, byte[] payload, byte[] signature, byte[] encoded) {
 
   /**
-   * Longest envelope unless a protocol sets its own limit. It is what other implementations allow
-   * in Identify.
+   * Default maximum envelope size in bytes, which matches what other implementations allow in
+   * Identify.
    */
   public static final int MAX_BYTES = 8192;
 
   private static final int MAX_PAYLOAD_TYPE_BYTES = 64;
   private static final int MAX_SIGNATURE_BYTES = 1024;
 
-  /** Signs the payload for the domain, in at most {@link #MAX_BYTES}. */
+  /** Signs the payload for the domain. The envelope must not exceed {@link #MAX_BYTES}. */
   public static SignedEnvelope seal(
       KeyPair keyPair, String domain, byte[] payloadType, byte[] payload) {
     return seal(keyPair, domain, payloadType, payload, MAX_BYTES);
   }
 
-  /** Signs the payload for the domain, in at most {@code maxBytes}. */
+  /** Signs the payload for the domain. The envelope must not exceed {@code maxBytes}. */
   public static SignedEnvelope seal(
       KeyPair keyPair, String domain, byte[] payloadType, byte[] payload, int maxBytes) {
     byte[] signature = keyPair.sign(signedBytes(domain, payloadType, payload));
@@ -48,7 +48,7 @@ public record SignedEnvelope(
   }
 
   /**
-   * Puts an envelope together from its parts, and checks none of them.
+   * Encodes an envelope from its parts without validating them.
    *
    * @param key the protobuf form of the signer's public key
    */
@@ -66,7 +66,7 @@ public record SignedEnvelope(
    * Reads an envelope and checks its signature.
    *
    * @throws MalformedException if it cannot be read, is longer than {@link #MAX_BYTES}, or the
-   *     signature is not that of the key inside for this domain
+   *     signature is not valid for the embedded key and this domain
    */
   public static SignedEnvelope open(byte[] encoded, String domain) throws MalformedException {
     SignedEnvelope envelope = read(encoded, MAX_BYTES);
@@ -77,8 +77,7 @@ public record SignedEnvelope(
   }
 
   /**
-   * Reads an envelope without checking its signature. The caller has checked it before or checks it
-   * later.
+   * Decodes an envelope without verifying its signature, which is the caller's responsibility.
    *
    * @throws MalformedException if it cannot be read or is longer than {@code maxBytes}
    */
@@ -95,12 +94,12 @@ public record SignedEnvelope(
         encoded);
   }
 
-  /** Whether the signature is that of the key inside for this domain. */
+  /** Whether the signature is valid for the embedded key and the given domain. */
   public boolean isSignedFor(String domain) {
     return signer.verify(signedBytes(domain, payloadType, payload), signature);
   }
 
-  /** The id of the peer whose signature it is. */
+  /** Returns the signer's peer id. */
   public PeerId peerId() {
     return signer.peerId();
   }

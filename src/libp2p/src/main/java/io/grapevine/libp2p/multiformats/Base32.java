@@ -1,18 +1,18 @@
 package io.grapevine.libp2p.multiformats;
 
-/** Reads base32 of RFC 4648 in lower case without padding, as CIDs use it. */
+/** Decodes lower-case, unpadded base32 (RFC 4648), as used in CIDs. */
 public final class Base32 {
 
-  /** Longest text accepted, in characters. */
+  /** Maximum input length in characters. */
   public static final int MAX_CHARS = 1024;
 
   private Base32() {}
 
   /**
-   * The bytes of the text.
+   * Decodes a base32 string.
    *
-   * @throws MalformedException if a character is foreign, the length is impossible, left-over bits
-   *     are not zero, or the text is longer than 1024 characters
+   * @throws MalformedException if a character is not in the alphabet, the length is impossible,
+   *     left-over bits are not zero, or the text is longer than 1024 characters
    */
   public static byte[] decode(String text) throws MalformedException {
     if (text.length() > MAX_CHARS) {
@@ -31,7 +31,7 @@ public final class Base32 {
       }
     }
     if (bits >= 5 || (buffer & (1 << bits) - 1) != 0) {
-      throw new MalformedException("base32 text does not end on a byte");
+      throw new MalformedException("base32 text does not end on a byte boundary");
     }
     return bytes;
   }
@@ -43,6 +43,6 @@ public final class Base32 {
     if (c >= '2' && c <= '7') {
       return c - '2' + 26;
     }
-    throw new MalformedException("character U+%04X does not occur in base32".formatted((int) c));
+    throw new MalformedException("character U+%04X is not valid in base32".formatted((int) c));
   }
 }

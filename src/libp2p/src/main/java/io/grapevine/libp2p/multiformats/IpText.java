@@ -9,12 +9,12 @@ import java.util.StringJoiner;
 import java.util.regex.Pattern;
 
 /**
- * Literal IP addresses, never resolved: strict dotted quads, and the text of RFC 5952 for version
- * 6.
+ * Parses and formats literal IP addresses without any DNS lookup: strict dotted quads for IPv4, and
+ * RFC 5952 notation for IPv6.
  */
 final class IpText {
 
-  /** A leading zero means octal to some readers and decimal to others. */
+  /** Leading zeros are rejected, because some parsers treat them as octal and others as decimal. */
   private static final String OCTET = "(?:25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])";
 
   private static final String QUAD = "(?:" + OCTET + "\\.){3}" + OCTET;

@@ -6,12 +6,12 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 
-/** Frames of a varint length and a body, as most libp2p protocols send them. */
+/** Reads and writes varint length-prefixed frames, as used by most libp2p protocols. */
 public final class LengthPrefixed {
 
   private LengthPrefixed() {}
 
-  /** The message with its length in front. */
+  /** Returns the message with its length prefix. */
   public static byte[] frame(byte[] message) {
     ByteBuffer out = ByteBuffer.allocate(UnsignedVarint.sizeOf(message.length) + message.length);
     UnsignedVarint.write(message.length, out);
@@ -25,9 +25,10 @@ public final class LengthPrefixed {
   }
 
   /**
-   * Reads one frame. Memory grows with what arrives, not with what the length promises.
+   * Reads one frame. Memory is allocated as data arrives, rather than up front for the declared
+   * length.
    *
-   * @param limit the maximum number of bytes of a message, without its length
+   * @param limit the maximum message size in bytes, excluding the prefix
    * @return the message, possibly empty
    * @throws EOFException if the stream ends where a frame would begin
    * @throws MalformedException if the length is malformed or above the limit, or the stream ends

@@ -3,17 +3,17 @@ package io.grapevine.libp2p.multiformats;
 import java.io.IOException;
 
 /**
- * Input from outside does not follow its format. The exception has no stack trace, since hostile
- * input must be cheap to refuse.
+ * Thrown when external input is malformed. It has no stack trace, because hostile input must be
+ * cheap to reject.
  */
 public final class MalformedException extends IOException {
 
-  /** The message must be clear without the input. */
+  /** Creates an exception whose message should be understandable without seeing the input. */
   public MalformedException(String message) {
     super(message);
   }
 
-  /** Adds the exception of a library. */
+  /** Creates an exception with the given cause. */
   public MalformedException(String message, Throwable cause) {
     super(message, cause);
   }

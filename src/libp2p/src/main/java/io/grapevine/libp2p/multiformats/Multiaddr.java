@@ -18,13 +18,13 @@ import java.util.OptionalInt;
  */
 public final class Multiaddr {
 
-  /** Longest binary form accepted. */
+  /** Maximum size of the binary form in bytes. */
   public static final int MAX_BYTES = 1024;
 
-  /** Longest text accepted, in characters. */
+  /** Maximum length of the string form in characters. */
   public static final int MAX_CHARS = 2048;
 
-  /** Most components of one address. */
+  /** Maximum number of components in an address. */
   public static final int MAX_COMPONENTS = 16;
 
   private final byte[] bytes;
@@ -33,7 +33,7 @@ public final class Multiaddr {
   /**
    * One part of an address.
    *
-   * @param value the bytes, empty for a protocol without value; not to be modified
+   * @param value the bytes, empty for a protocol without value; must not be modified
    * @param text the value as text, empty for a protocol without value
    */
   // The array is an immutable value by contract.
@@ -55,10 +55,10 @@ public final class Multiaddr {
   }
 
   /**
-   * Reads the text form; one trailing slash is forgiven.
+   * Parses the string form. A single trailing slash is allowed.
    *
    * @throws MalformedException if a protocol is unknown, a value is missing or invalid, or a limit
-   *     of this class is passed
+   *     of this class is exceeded
    */
   public static Multiaddr parse(String text) throws MalformedException {
     if (text.length() > MAX_CHARS) {
@@ -91,8 +91,8 @@ public final class Multiaddr {
   /**
    * Reads the binary form.
    *
-   * @throws MalformedException if a protocol is unknown, a value is cut short or invalid, or a
-   *     limit of this class is passed
+   * @throws MalformedException if a protocol is unknown, a value is truncated or invalid, or a
+   *     limit of this class is exceeded
    */
   public static Multiaddr decode(byte[] encoded) throws MalformedException {
     if (encoded.length > MAX_BYTES) {
@@ -116,7 +116,10 @@ public final class Multiaddr {
     return new Multiaddr(components);
   }
 
-  /** The binary form: for each component its number, perhaps a length, and its value. */
+  /**
+   * Encodes each component as its protocol code, a length if the value is variable-sized, and the
+   * value.
+   */
   private static byte[] encode(List<Component> components) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     for (Component part : components) {
@@ -127,17 +130,14 @@ public final class Multiaddr {
     return out.toByteArray();
   }
 
-  /**
-   * Reads the binary forms and leaves out those that are invalid or contain an unknown protocol,
-   * whose width is unknown too.
-   */
+  /** Decodes the addresses, skipping those that are invalid or contain an unknown protocol. */
   public static List<Multiaddr> decodeKnown(List<byte[]> encoded) {
     List<Multiaddr> known = new ArrayList<>();
     for (byte[] each : encoded) {
       try {
         known.add(decode(each));
       } catch (MalformedException e) {
-        // The other addresses are still of use.
+        // Skip this address; the others are still usable.
       }
     }
     return known;
@@ -146,7 +146,7 @@ public final class Multiaddr {
   /** The address of a TCP port, {@code /ip4/…/tcp/…} or {@code /ip6/…/tcp/…}. */
   public static Multiaddr ofTcp(InetAddress address, int port) {
     if (port < 0 || port > 65_535) {
-      throw new IllegalArgumentException("no port: " + port);
+      throw new IllegalArgumentException("invalid port: " + port);
     }
     MultiaddrProtocol family =
         address instanceof Inet4Address ? MultiaddrProtocol.IP4 : MultiaddrProtocol.IP6;
@@ -156,7 +156,9 @@ public final class Multiaddr {
             component(family, address.getAddress()), component(MultiaddrProtocol.TCP, portBytes)));
   }
 
-  /** This address with the peer at its end, instead of the peer that may stand there already. */
+  /**
+   * Returns this address with the given peer id appended, replacing any existing trailing peer id.
+   */
   public Multiaddr withPeer(Multihash peerId) {
     List<Component> changed = new ArrayList<>(withoutTrailingPeer());
     changed.add(component(MultiaddrProtocol.P2P, peerId.encode()));
@@ -164,7 +166,8 @@ public final class Multiaddr {
   }
 
   /**
-   * This address without the peer at its end. An address that is nothing but a peer stays as it is.
+   * Returns this address without its trailing peer id. An address that consists only of a peer id
+   * is returned unchanged.
    */
   public Multiaddr withoutPeer() {
     List<Component> rest = withoutTrailingPeer();
@@ -178,7 +181,7 @@ public final class Multiaddr {
           ? Optional.of(Multihash.decode(components.getLast().value()))
           : Optional.empty();
     } catch (MalformedException e) {
-      throw new IllegalStateException("the value was read before", e);
+      throw new IllegalStateException("cannot decode a peer id that was already validated", e);
     }
   }
 
@@ -191,7 +194,7 @@ public final class Multiaddr {
     return components;
   }
 
-  /** The first component if it names a host: a literal IP address or a DNS name. */
+  /** Returns the first component if it is a host, meaning a literal IP address or a DNS name. */
   public Optional<String> host() {
     Component first = components.getFirst();
     return switch (first.protocol()) {
@@ -200,7 +203,7 @@ public final class Multiaddr {
     };
   }
 
-  /** The first component if it is a literal IP address; nothing is resolved. */
+  /** Returns the first component if it is a literal IP address. DNS names are not resolved. */
   public Optional<InetAddress> ip() {
     Component first = components.getFirst();
     if (first.protocol() != MultiaddrProtocol.IP4 && first.protocol() != MultiaddrProtocol.IP6) {
@@ -209,11 +212,11 @@ public final class Multiaddr {
     try {
       return Optional.of(InetAddress.getByAddress(first.value()));
     } catch (UnknownHostException e) {
-      throw new IllegalStateException("an address has 4 or 16 bytes", e);
+      throw new IllegalStateException("an IP address must have 4 or 16 bytes", e);
     }
   }
 
-  /** The port if the second component is TCP, right behind the host. */
+  /** Returns the port if the second component is TCP. */
   public OptionalInt tcpPort() {
     if (components.size() < 2 || components.get(1).protocol() != MultiaddrProtocol.TCP) {
       return OptionalInt.empty();
@@ -222,21 +225,26 @@ public final class Multiaddr {
   }
 
   /**
-   * Whether the address is plain TCP: a host, a port, perhaps a peer, and nothing else (no
-   * WebSocket, no relay).
+   * Whether the address is plain TCP: a host, a port and an optional peer id, without WebSocket or
+   * relay components.
    */
   public boolean isPlainTcp() {
     return host().isPresent() && tcpPort().isPresent() && withoutTrailingPeer().size() == 2;
   }
 
-  /** The address of the peers behind a relay at this address: {@code …/p2p/RELAY/p2p-circuit}. */
+  /**
+   * Returns the circuit address through the relay at this address: {@code …/p2p/RELAY/p2p-circuit}.
+   */
   public Multiaddr circuit(Multihash relay) {
     List<Component> longer = new ArrayList<>(withPeer(relay).components);
     longer.add(component(MultiaddrProtocol.P2P_CIRCUIT, new byte[0]));
     return trusted(longer);
   }
 
-  /** If the address leads through one relay at a plain TCP address: that, with the relay's id. */
+  /**
+   * Returns the relay's address, including its peer id, if this is a circuit address through one
+   * plain TCP relay.
+   */
   public Optional<Multiaddr> relay() {
     List<Component> parts = withoutTrailingPeer();
     return parts.size() == 4 && parts.getLast().protocol() == MultiaddrProtocol.P2P_CIRCUIT
@@ -245,7 +253,7 @@ public final class Multiaddr {
         : Optional.empty();
   }
 
-  /** The canonical binary form; not to be modified. */
+  /** The canonical binary form; must not be modified. */
   public byte[] toBytes() {
     return bytes;
   }

@@ -8,10 +8,10 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * The protocols of multiaddrs that this stack can read and print (multiformats/multiaddr,
- * protocols.csv). It dials only a few of them; the others occur in what foreign peers say about
- * themselves. An address with any other protocol cannot be read, since the width of its value is
- * unknown.
+ * The multiaddr protocols that this stack can parse and format (multiformats/multiaddr,
+ * protocols.csv). It dials only a few of them; the others appear in the addresses that other
+ * implementations advertise. An address with any other protocol cannot be read, since the size of
+ * its value is unknown.
  */
 public enum MultiaddrProtocol {
   IP4(4, 4),
@@ -60,7 +60,10 @@ public enum MultiaddrProtocol {
     return text;
   }
 
-  /** Bytes of the value: fixed, 0 for none, {@link #LENGTH_PREFIXED} if the address states it. */
+  /**
+   * Returns the fixed size of the value in bytes, 0 if there is no value, or {@link
+   * #LENGTH_PREFIXED} if the size varies.
+   */
   int valueBytes() {
     return valueBytes;
   }
@@ -70,12 +73,15 @@ public enum MultiaddrProtocol {
   }
 
   static Optional<MultiaddrProtocol> ofText(String text) {
-    // The old name of p2p has the same number.
+    // "ipfs" is the legacy name of "p2p" and has the same code.
     String name = text.equals("ipfs") ? P2P.text : text;
     return Arrays.stream(values()).filter(protocol -> protocol.text.equals(name)).findFirst();
   }
 
-  /** Whether a name of this protocol may stand for the address: dns4 and dns6 have one version. */
+  /**
+   * Whether a resolved address is allowed for this protocol: dns4 only allows IPv4, and dns6 only
+   * IPv6.
+   */
   public boolean allows(InetAddress resolved) {
     return (this != DNS4 || resolved instanceof Inet4Address)
         && (this != DNS6 || resolved instanceof Inet6Address);

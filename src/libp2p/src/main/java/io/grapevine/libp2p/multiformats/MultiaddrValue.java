@@ -3,13 +3,15 @@ package io.grapevine.libp2p.multiformats;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Pattern;
 
-/** Values of multiaddr components: text to bytes and back, and what is valid. */
+/** Validates the values of multiaddr components and converts them between strings and bytes. */
 final class MultiaddrValue {
 
   private static final int MAX_PORT = 65_535;
   private static final Pattern PORT = Pattern.compile("[0-9]{1,5}");
 
-  /** Visible ASCII without a slash: enough for DNS (IDNs travel as A-labels) and safe in a log. */
+  /**
+   * Visible ASCII without a slash: enough for DNS (IDNs are encoded as A-labels) and safe in a log.
+   */
   private static final Pattern NAME = Pattern.compile("[!-.0-~]{1,253}");
 
   private MultiaddrValue() {}
@@ -26,7 +28,7 @@ final class MultiaddrValue {
     };
   }
 
-  /** The text of a value, which is valid if this does not throw. */
+  /** Validates a value and returns its string form. */
   static String print(MultiaddrProtocol protocol, byte[] value) throws MalformedException {
     return switch (protocol) {
       case IP4 -> IpText.print4(value);

@@ -7,33 +7,33 @@ import java.util.Arrays;
 import java.util.HexFormat;
 
 /**
- * A digest that names its function (multiformats/multihash): varint code, varint length, digest. It
- * is the form of a peer id, so it has one of two functions: identity, which carries a short input
- * itself, or SHA2-256.
+ * A self-describing digest (multiformats/multihash), encoded as varint code, varint length and
+ * digest. Only the two functions used by peer ids are supported: identity, which embeds a short
+ * input, and SHA2-256.
  *
  * @param code the number of the hash function in the multicodec table
- * @param digest the digest; not to be modified
+ * @param digest the digest; must not be modified
  */
 // The array is an immutable value by contract; equality is by content below.
 @SuppressWarnings("ArrayRecordComponent")
 public record Multihash(long code, byte[] digest) {
 
-  /** The digest is the input. */
+  /** The identity function, whose digest is the input itself. */
   public static final long IDENTITY = 0x00;
 
   /** SHA2-256, 32 bytes. */
   public static final long SHA2_256 = 0x12;
 
-  /** Longest input that is its own digest. */
+  /** Maximum size in bytes of an input that is embedded with the identity function. */
   public static final int MAX_INLINE_BYTES = 42;
 
   private static final int SHA2_256_BYTES = 32;
 
-  /** Checks the function and the size. */
+  /** Validates the hash function and the digest length. */
   public Multihash {
     if (code != IDENTITY && code != SHA2_256) {
       throw new IllegalArgumentException(
-          "the hash function is 0x%x, allowed are 0x0 and 0x12".formatted(code));
+          "the hash function is 0x%x, expected 0x0 or 0x12".formatted(code));
     }
     int length = digest.length;
     if (code == IDENTITY ? length == 0 || length > MAX_INLINE_BYTES : length != SHA2_256_BYTES) {
@@ -41,7 +41,7 @@ public record Multihash(long code, byte[] digest) {
     }
   }
 
-  /** The input itself as its digest. */
+  /** Returns an identity multihash, which embeds the input. */
   public static Multihash identity(byte[] input) {
     return new Multihash(IDENTITY, input);
   }
@@ -51,14 +51,15 @@ public record Multihash(long code, byte[] digest) {
     try {
       return new Multihash(SHA2_256, MessageDigest.getInstance("SHA-256").digest(input));
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JDK has SHA-256", e);
+      throw new IllegalStateException("SHA-256 is not available", e);
     }
   }
 
   /**
    * Reads the binary form.
    *
-   * @throws MalformedException if a length does not match, something trails, or it is no peer id
+   * @throws MalformedException if the length does not match the digest, or the multihash is not
+   *     valid for a peer id
    */
   public static Multihash decode(byte[] encoded) throws MalformedException {
     ByteBuffer in = ByteBuffer.wrap(encoded);
@@ -67,7 +68,7 @@ public record Multihash(long code, byte[] digest) {
 
     if (length != in.remaining()) {
       throw new MalformedException(
-          "multihash announces " + length + " bytes of digest and has " + in.remaining());
+          "multihash declares " + length + " bytes of digest but has " + in.remaining());
     }
 
     byte[] digest = new byte[in.remaining()];

@@ -13,7 +13,7 @@ public final class PeerIdText {
 
   private PeerIdText() {}
 
-  /** The usual form: base58. */
+  /** Formats a peer id in the usual base58 form. */
   public static String print(Multihash id) {
     return PositionalBase.BASE58.encode(id.encode());
   }
@@ -21,7 +21,7 @@ public final class PeerIdText {
   /**
    * Reads either form; a CID may be in base32, base36 or base58.
    *
-   * @throws MalformedException if the text is neither, or of another kind of CID
+   * @throws MalformedException if the text is in neither form, or is another kind of CID
    */
   public static Multihash parse(String text) throws MalformedException {
     if (text.startsWith("1") || text.startsWith("Qm")) {

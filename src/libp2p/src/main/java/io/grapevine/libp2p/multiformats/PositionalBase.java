@@ -3,19 +3,20 @@ package io.grapevine.libp2p.multiformats;
 import java.util.Arrays;
 
 /**
- * Text of bytes taken as one big-endian number in some base; leading zero bytes are leading zero
- * digits. Costs grow with the square of the length, therefore both directions are bounded.
+ * Encodes bytes as one big-endian number in a given base, with each leading zero byte as a leading
+ * zero digit. The conversion takes quadratic time, so the input length is limited in both
+ * directions.
  */
 public final class PositionalBase {
-  /** The alphabet of Bitcoin, without checksum: the usual text of a peer id. */
+  /** Base58 with the Bitcoin alphabet and no checksum, which is the usual encoding of peer ids. */
   public static final PositionalBase BASE58 =
       new PositionalBase("base58", "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz");
 
-  /** Lower case: peer ids appear in it as CIDs that begin with {@code k}. */
+  /** Lower-case base36, used for peer ids in CIDs that start with {@code k}. */
   public static final PositionalBase BASE36 =
       new PositionalBase("base36", "0123456789abcdefghijklmnopqrstuvwxyz");
 
-  /** Longest text accepted, in characters. The longest PeerId of any kind has fewer than 80. */
+  /** Maximum input length in characters. Every valid peer id has fewer than 80. */
   static final int MAX_CHARS = 128;
 
   private static final int UNKNOWN = -1;
@@ -33,13 +34,13 @@ public final class PositionalBase {
     }
   }
 
-  /** The text of at most 128 bytes. */
+  /** Encodes up to 128 bytes. */
   public String encode(byte[] bytes) {
     if (bytes.length > MAX_CHARS) {
       throw new IllegalArgumentException(bytes.length + " bytes are too many for " + name);
     }
     int zeros = leadingZeros(bytes);
-    // Base 2 would need eight digits per byte; every base here is larger.
+    // Eight digits per byte are enough even for base 2.
     byte[] reversed = new byte[(bytes.length - zeros) * 8];
     int length = 0;
     for (int i = zeros; i < bytes.length; i++) {
@@ -54,9 +55,10 @@ public final class PositionalBase {
   }
 
   /**
-   * The bytes of a text.
+   * Decodes a string to bytes.
    *
-   * @throws MalformedException if a character is foreign or the text is longer than 128 characters
+   * @throws MalformedException if a character is not in the alphabet or the text is longer than 128
+   *     characters
    */
   public byte[] decode(String text) throws MalformedException {
     if (text.length() > MAX_CHARS) {
@@ -81,13 +83,15 @@ public final class PositionalBase {
   private int digit(char c) throws MalformedException {
     int digit = c < digits.length ? digits[c] : UNKNOWN;
     if (digit == UNKNOWN) {
-      throw new MalformedException(
-          "character U+%04X does not occur in %s".formatted((int) c, name));
+      throw new MalformedException("character U+%04X is not valid in %s".formatted((int) c, name));
     }
     return digit;
   }
 
-  /** Replaces number by number * factor + addend, digits in {@code base}, least first. */
+  /**
+   * Computes {@code number = number * factor + addend} in place, on little-endian digits in {@code
+   * base}. Returns the new length.
+   */
   private static int multiplyAdd(byte[] number, int length, int factor, int addend, int base) {
     int carry = addend;
     for (int i = 0; i < length; i++) {

@@ -6,18 +6,18 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 
 /**
- * Unsigned varint as multiformats use it (multiformats/unsigned-varint): little-endian groups of
- * seven bits, at most nine bytes, so values up to 2^63 - 1, and only the shortest form. A protobuf
- * varint is more lenient and has its own reader.
+ * The unsigned varint encoding used by multiformats (multiformats/unsigned-varint). A value is
+ * encoded as little-endian groups of seven bits in at most nine bytes, so the maximum is 2^63 - 1.
+ * Only the shortest encoding is valid. Protobuf varints are more lenient and are parsed separately.
  */
 public final class UnsignedVarint {
 
-  /** Most bytes of one value. */
+  /** Maximum encoded size of a value in bytes. */
   public static final int MAX_BYTES = 9;
 
   private UnsignedVarint() {}
 
-  /** Bytes that {@code value} takes, 1 to 9. */
+  /** Returns the encoded size of {@code value}, from 1 to 9 bytes. */
   public static int sizeOf(long value) {
     requireUnsigned(value);
     return value == 0 ? 1 : (Long.SIZE - Long.numberOfLeadingZeros(value) + 6) / 7;
@@ -34,7 +34,7 @@ public final class UnsignedVarint {
     out.put((byte) rest);
   }
 
-  /** The encoding of {@code value} alone. */
+  /** Encodes {@code value} into a new array. */
   public static byte[] encode(long value) {
     ByteBuffer out = ByteBuffer.allocate(sizeOf(value));
     write(value, out);
@@ -42,16 +42,16 @@ public final class UnsignedVarint {
   }
 
   /**
-   * Takes one value from the buffer.
+   * Reads one value from the buffer.
    *
-   * @throws MalformedException if it is cut short, longer than nine bytes or not the shortest form
+   * @throws MalformedException if it is truncated, longer than nine bytes or not the shortest form
    */
   public static long read(ByteBuffer in) throws MalformedException {
     int start = in.position();
     long value = 0;
     for (int i = 0; i < MAX_BYTES; i++) {
       if (start + i >= in.limit()) {
-        throw new MalformedException("varint is cut short");
+        throw new MalformedException("varint is truncated");
       }
       byte next = in.get(start + i);
       value |= (long) (next & 0x7f) << (7 * i);
@@ -65,11 +65,11 @@ public final class UnsignedVarint {
   }
 
   /**
-   * Reads one value, meant as a length, from a stream byte by byte.
+   * Reads a length prefix from a stream, one byte at a time.
    *
    * @param limit the largest value accepted
-   * @throws EOFException if the stream ends before the first byte, which is an orderly end
-   * @throws MalformedException if the value is above the limit, cut short, longer than nine bytes
+   * @throws EOFException if the stream ends before the first byte, which is a normal end of stream
+   * @throws MalformedException if the value is above the limit, truncated, longer than nine bytes
    *     or not the shortest form
    */
   public static long read(InputStream in, long limit) throws IOException {
@@ -79,7 +79,7 @@ public final class UnsignedVarint {
       if (next < 0) {
         throw i == 0
             ? new EOFException("end of stream")
-            : new MalformedException("varint is cut short");
+            : new MalformedException("varint is truncated");
       }
       value |= (long) (next & 0x7f) << (7 * i);
       if (next < 0x80) {

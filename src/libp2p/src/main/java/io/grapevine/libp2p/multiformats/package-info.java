@@ -1,9 +1,9 @@
 /**
- * Self-describing encodings that every other libp2p package speaks: unsigned varint and
- * length-prefixed frames, base58, base36 and base32 text, multihash and multiaddr. Pure functions
- * and values over bytes; each decoder takes bytes from a stranger, compares every length with a
- * limit before it allocates, and answers anything wrong with a {@link
- * io.grapevine.libp2p.multiformats.MalformedException}.
+ * The self-describing encodings used by all other libp2p packages: unsigned varints,
+ * length-prefixed frames, base58, base36, base32, multihash and multiaddr. The package contains
+ * only pure functions and value types. Every decoder treats its input as untrusted: it checks each
+ * length against a limit before allocating, and throws a {@link
+ * io.grapevine.libp2p.multiformats.MalformedException} for invalid input.
  */
 @NullMarked
 package io.grapevine.libp2p.multiformats;

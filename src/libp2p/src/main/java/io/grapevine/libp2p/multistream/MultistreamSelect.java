@@ -15,18 +15,21 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Multistream-select over blocking streams. A frame is a varint length, a text and a newline.
+ * Multistream-select over blocking streams. A frame is a varint length, a string and a newline.
  *
  * <p>It reads nothing beyond the negotiation, so the agreed protocol can use the same input. It
- * never flushes: the inputs flush the output before they wait, so an answer can travel together
- * with the first bytes of the protocol. After an exception the stream must be reset.
+ * never flushes: the input streams flush the output before they block, so a reply can be sent
+ * together with the first bytes of the protocol. After an exception the stream must be reset.
  */
 public final class MultistreamSelect {
   private static final String HEADER = "/multistream/1.0.0";
   private static final String NOT_AVAILABLE = "na";
   private static final String LIST = "ls";
 
-  /** Longest text with its newline, as in other implementations; the length has two bytes. */
+  /**
+   * Maximum frame size including the newline, as in other implementations. The length prefix thus
+   * has at most two bytes.
+   */
   private static final int MAX_BYTES = 1024;
 
   private static final int MAX_PROPOSALS = 32;
@@ -43,7 +46,7 @@ public final class MultistreamSelect {
   public static Optional<String> propose(InputStream in, OutputStream out, List<String> proposals)
       throws IOException {
     if (proposals.isEmpty() || proposals.size() > MAX_PROPOSALS) {
-      throw new IllegalArgumentException(proposals.size() + " proposals, allowed are 1 to 32");
+      throw new IllegalArgumentException(proposals.size() + " proposals, expected 1 to 32");
     }
     proposals.forEach(MultistreamSelect::requireProtocolId);
     begin(out, proposals.getFirst());
@@ -60,22 +63,22 @@ public final class MultistreamSelect {
   }
 
   /**
-   * Proposes a protocol that the remote is known to speak. Its bytes may follow at once; {@link
-   * #confirm} has to be called before anything else is read.
+   * Proposes a protocol that the remote is known to support. Protocol data may be written
+   * immediately, but {@link #confirm} must be called before anything else is read.
    */
   public static void begin(OutputStream out, String proposal) throws IOException {
     requireProtocolId(proposal);
     out.write(frames(HEADER, proposal));
   }
 
-  /** Reads the answer to {@link #begin}; false if the remote refuses the protocol. */
+  /** Reads the response to {@link #begin}. Returns false if the remote rejects the protocol. */
   public static boolean confirm(InputStream in, String proposal) throws IOException {
     readHeader(in);
     return isAccepted(in, proposal);
   }
 
   /**
-   * Answers proposals until one is supported. A request for a list is refused like an unknown
+   * Answers proposals until one is supported. An {@code ls} request is refused like an unknown
    * protocol.
    *
    * @throws MalformedException if the remote does not speak multistream-select, or its first 32
@@ -88,7 +91,7 @@ public final class MultistreamSelect {
     for (int i = 0; i < MAX_PROPOSALS; i++) {
       String proposal = readFrame(in, readLength(in));
       if (proposal.equals(HEADER)) {
-        throw new MalformedException("multistream header comes twice");
+        throw new MalformedException("multistream header was received twice");
       }
       if (isProtocolId(proposal) && supported.test(proposal)) {
         out.write(frames(proposal));
@@ -103,14 +106,16 @@ public final class MultistreamSelect {
   private static boolean isAccepted(InputStream in, String proposal) throws IOException {
     String answer = readFrame(in, readLength(in));
     if (!answer.equals(proposal) && !answer.equals(NOT_AVAILABLE)) {
-      throw new MalformedException("multistream answer is neither the proposal nor na");
+      throw new MalformedException("multistream answer is neither the proposal nor 'na'");
     }
     return answer.equals(proposal);
   }
 
   private static void readHeader(InputStream in) throws IOException {
     int length = HEADER.length() + 1;
-    // Checked first, since the bytes of another protocol could announce a frame that never comes.
+    // Check the length first. Otherwise, data from another protocol could be misread as the start
+    // of a long frame that never
+    // arrives.
     if (readByte(in) != length || !readFrame(in, length).equals(HEADER)) {
       throw new MalformedException("multistream does not begin with its header");
     }
@@ -135,7 +140,7 @@ public final class MultistreamSelect {
   private static int readByte(InputStream in) throws IOException {
     int next = in.read();
     if (next < 0) {
-      throw new EOFException("ended during protocol negotiation");
+      throw new EOFException("stream ended during protocol negotiation");
     }
     return next;
   }
@@ -143,7 +148,7 @@ public final class MultistreamSelect {
   private static String readFrame(InputStream in, int length) throws IOException {
     byte[] frame = new byte[length];
     if (in.readNBytes(frame, 0, length) < length) {
-      throw new EOFException("ended during protocol negotiation");
+      throw new EOFException("stream ended during protocol negotiation");
     }
     if (frame[length - 1] != '\n') {
       throw new MalformedException("multistream frame does not end with a newline");
@@ -156,7 +161,7 @@ public final class MultistreamSelect {
     }
   }
 
-  /** Frames in one array, so that they are sent together. */
+  /** Encodes the frames into one array, so that they are sent together. */
   private static byte[] frames(String... texts) {
     ByteArrayOutputStream frames = new ByteArrayOutputStream();
     for (String text : texts) {
@@ -167,7 +172,7 @@ public final class MultistreamSelect {
 
   private static void requireProtocolId(String text) {
     if (!isProtocolId(text)) {
-      throw new IllegalArgumentException("no protocol id: " + text);
+      throw new IllegalArgumentException("invalid protocol id: " + text);
     }
   }
 

@@ -1,5 +1,5 @@
 /**
- * Agreement on the protocol of a stream, or on the next layer of a connection: multistream-select
+ * Negotiates the protocol of a stream, or the next layer of a connection, with multistream-select
  * 1.0.0 (libp2p specification "connections", section on protocol negotiation).
  */
 @NullMarked

@@ -8,23 +8,24 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One direction of a secure channel: a {@link NoiseCipher} under one key, with a counter as nonce
- * that never repeats. A failure ends it for good and drops the key. For one thread at a time.
+ * One direction of a secure channel: a {@link NoiseCipher} with one key and a counter as the nonce,
+ * which never repeats. Any failure discards the key and makes the instance unusable. Not
+ * thread-safe.
  */
 public final class CipherState {
 
-  /** Most bytes of a Noise message, its tag included. */
+  /** Maximum size of a Noise message in bytes, including the authentication tag. */
   public static final int MAX_MESSAGE_BYTES = 65_535;
 
-  /** What encryption adds to each message. */
+  /** Size in bytes of the authentication tag that is appended to each message. */
   public static final int TAG_BYTES = 16;
 
-  /** Most plaintext of one message. */
+  /** Maximum plaintext size of one message in bytes. */
   public static final int MAX_PLAINTEXT_BYTES = MAX_MESSAGE_BYTES - TAG_BYTES;
 
   private static final byte[] NO_DATA = {};
 
-  /** 2^64 - 1, which Noise sets aside. */
+  /** The nonce 2^64 - 1, which Noise reserves. */
   private static final long RESERVED_NONCE = -1;
 
   private final Cipher cipher;
@@ -36,7 +37,7 @@ public final class CipherState {
     this(kind, key, 0);
   }
 
-  /** Begins at a later nonce, as after {@code nonce} messages. */
+  /** Creates a cipher state that starts at the given nonce. */
   CipherState(NoiseCipher kind, byte[] key, long nonce) {
     this.key = new SecretKeySpec(key, kind.keyAlgorithm);
     this.kind = kind;
@@ -44,7 +45,7 @@ public final class CipherState {
     try {
       this.cipher = Cipher.getInstance(kind.transformation);
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("every JDK has " + kind.transformation, e);
+      throw new IllegalStateException(kind.transformation + " is not available", e);
     }
   }
 
@@ -53,9 +54,9 @@ public final class CipherState {
    * or the ranges do not overlap.
    *
    * @param length the number of bytes of plaintext, at most {@link #MAX_PLAINTEXT_BYTES}
-   * @param out the output array, which must have room for the plaintext and {@link #TAG_BYTES} more
-   * @return the number of bytes written, always {@code length} and {@link #TAG_BYTES} more
-   * @throws NoiseException if the nonces are used up
+   * @param out the output array, which must have space for the plaintext plus {@link #TAG_BYTES}
+   * @return the number of bytes written, always {@code length} plus {@link #TAG_BYTES}
+   * @throws NoiseException if the nonces are exhausted
    */
   public int encrypt(byte[] in, int offset, int length, byte[] out, int outOffset)
       throws NoiseException {
@@ -75,9 +76,10 @@ public final class CipherState {
    * or the ranges do not overlap.
    *
    * @param length the number of bytes of ciphertext, tag included
-   * @return the number of bytes of plaintext written, always {@code length} less {@link #TAG_BYTES}
-   * @throws NoiseException if the message is too short or too long, was changed on the way or is
-   *     out of order, or the nonces are used up; nothing can be decrypted afterwards
+   * @return the number of bytes of plaintext written, always {@code length} minus {@link
+   *     #TAG_BYTES}
+   * @throws NoiseException if the message is too short or too long, was tampered with or is out of
+   *     order, or the nonces are exhausted; nothing can be decrypted afterwards
    */
   public int decrypt(byte[] in, int offset, int length, byte[] out, int outOffset)
       throws NoiseException {
@@ -90,20 +92,20 @@ public final class CipherState {
       destroy();
       throw new NoiseException(
           Reason.MALFORMED,
-          "Noise message has %s bytes, allowed are %s to %s"
+          "Noise message has %s bytes, expected %s to %s"
               .formatted(length, TAG_BYTES, MAX_MESSAGE_BYTES));
     }
     return transform(Cipher.DECRYPT_MODE, associated, in, offset, length, out, outOffset);
   }
 
   /**
-   * Replaces the key by one that also depends on a shared secret, with the HKDF of Noise. Both
-   * sides must do this between the same two messages. The nonce continues.
+   * Derives a new key from the current key and a shared secret, using the Noise HKDF. Both sides
+   * must do this at the same point in the message sequence. The nonce is not reset.
    */
   public void mixKey(byte[] secret) {
     SecretKeySpec current = key;
     if (current == null) {
-      throw new IllegalStateException("the channel has ended");
+      throw new IllegalStateException("the secure channel is closed");
     }
     key =
         new SecretKeySpec(
@@ -120,11 +122,11 @@ public final class CipherState {
       throws NoiseException {
     SecretKeySpec current = key;
     if (current == null) {
-      throw new IllegalStateException("the channel has ended");
+      throw new IllegalStateException("the secure channel is closed");
     }
     if (nonce == RESERVED_NONCE) {
       destroy();
-      throw new NoiseException(Reason.NONCES_EXHAUSTED, "Noise key has no nonce left");
+      throw new NoiseException(Reason.NONCES_EXHAUSTED, "Noise nonces are exhausted");
     }
     try {
       cipher.init(mode, current, kind.nonce(nonce++));
@@ -137,7 +139,7 @@ public final class CipherState {
       throw new NoiseException(Reason.NOT_AUTHENTIC, "Noise message is not authentic", e);
     } catch (GeneralSecurityException e) {
       destroy();
-      throw new IllegalStateException("key and nonce are valid by construction", e);
+      throw new IllegalStateException("unexpected cipher failure", e);
     }
   }
 }

@@ -13,7 +13,7 @@ final class DhKeyPair {
   private final byte[] privateKey;
   private final byte[] publicKey = new byte[KEY_BYTES];
 
-  /** Keeps the array, which {@link #destroy} erases. */
+  /** Takes ownership of the array, which {@link #destroy} erases. */
   DhKeyPair(byte[] privateKey) {
     this.privateKey = privateKey;
     X25519.generatePublicKey(privateKey, 0, publicKey, 0);
@@ -25,7 +25,7 @@ final class DhKeyPair {
     return new DhKeyPair(privateKey);
   }
 
-  /** The public half; not to be modified. */
+  /** Returns the public key, which must not be modified. */
   byte[] publicKey() {
     return publicKey;
   }
@@ -44,7 +44,7 @@ final class DhKeyPair {
     return secret;
   }
 
-  /** Forgets the private half. */
+  /** Erases the private key. */
   void destroy() {
     Arrays.fill(privateKey, (byte) 0);
   }

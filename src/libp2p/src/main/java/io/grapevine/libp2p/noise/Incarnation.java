@@ -5,12 +5,12 @@ import java.nio.ByteBuffer;
 import java.util.Comparator;
 
 /**
- * One run of a peer, from the start of its process to the end. Two incarnations that run at the
- * same time under one key are two processes, for instance one with a copy of the other's files.
- * Later ones are greater.
+ * Identifies one run of a peer's process. Two concurrent incarnations with the same key indicate
+ * duplicate processes, for example because the peer's files were copied. Incarnations are ordered
+ * by start time.
  *
  * @param startedAt the start time in milliseconds since 1970 by the peer's own clock
- * @param nonce a random number, so that no peer can name an incarnation before it has begun
+ * @param nonce a random number, so that other peers cannot predict an incarnation
  */
 public record Incarnation(long startedAt, long nonce) implements Comparable<Incarnation> {
   /** Length of the encoded form. */
@@ -19,7 +19,7 @@ public record Incarnation(long startedAt, long nonce) implements Comparable<Inca
   private static final Comparator<Incarnation> ORDER =
       Comparator.comparingLong(Incarnation::startedAt).thenComparingLong(Incarnation::nonce);
 
-  /** Both numbers, big-endian. */
+  /** Encodes the start time and the nonce as big-endian numbers. */
   public byte[] encoded() {
     return ByteBuffer.allocate(BYTES).putLong(startedAt).putLong(nonce).array();
   }
@@ -27,11 +27,11 @@ public record Incarnation(long startedAt, long nonce) implements Comparable<Inca
   /**
    * Reads the encoded form.
    *
-   * @throws MalformedException if it has another length
+   * @throws MalformedException if it has the wrong length
    */
   public static Incarnation decode(byte[] encoded) throws MalformedException {
     if (encoded.length != BYTES) {
-      throw new MalformedException("an incarnation has " + encoded.length + " bytes");
+      throw new MalformedException("invalid incarnation of " + encoded.length + " bytes");
     }
     ByteBuffer numbers = ByteBuffer.wrap(encoded);
     return new Incarnation(numbers.getLong(), numbers.getLong());

@@ -8,12 +8,12 @@ import javax.crypto.spec.IvParameterSpec;
 
 /** The two ciphers of the Noise Protocol Framework, revision 34, sections 12.3 and 12.4. */
 public enum NoiseCipher {
-  /** ChaCha20-Poly1305, which every libp2p peer has. */
+  /** ChaCha20-Poly1305, which every libp2p peer supports. */
   CHACHA_POLY("/noise", "ChaChaPoly", "ChaCha20-Poly1305", "ChaCha20"),
 
   /**
-   * AES-256-GCM, which is several times as fast on a processor with instructions for it. libp2p
-   * does not define it, so it has a protocol id of its own.
+   * AES-256-GCM, which is several times faster on CPUs with AES instructions. It is not part of the
+   * libp2p specification, so it uses a custom protocol id.
    */
   AES_GCM("/grapevine/1/noise-aesgcm", "AESGCM", "AES/GCM/NoPadding", "AES");
 
@@ -36,7 +36,10 @@ public enum NoiseCipher {
     return protocolId;
   }
 
-  /** A nonce is 32 zero bits and the counter. The two ciphers differ in its byte order. */
+  /**
+   * Builds the nonce from 32 zero bits and the counter, which is little-endian for ChaCha20 and
+   * big-endian for AES-GCM.
+   */
   AlgorithmParameterSpec nonce(long counter) {
     ByteBuffer nonce = ByteBuffer.allocate(NONCE_BYTES).putInt(0);
     return switch (this) {

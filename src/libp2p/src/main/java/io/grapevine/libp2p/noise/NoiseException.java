@@ -2,22 +2,25 @@ package io.grapevine.libp2p.noise;
 
 import java.io.IOException;
 
-/** The secure channel cannot be set up or has broken; the connection is of no more use. */
+/**
+ * Thrown when the secure channel cannot be established or has failed. The connection must be
+ * closed.
+ */
 public final class NoiseException extends IOException {
 
   private final Reason reason;
 
   /** Kinds of failures. */
   public enum Reason {
-    /** A message has a wrong length or form. */
+    /** A message has an invalid length or format. */
     MALFORMED,
-    /** A message was changed on the way, or its signature is wrong. */
+    /** A message was tampered with, or its signature is invalid. */
     NOT_AUTHENTIC,
-    /** The other side has proven to be another peer than the one expected. */
+    /** The remote authenticated as a different peer than expected. */
     IDENTITY_MISMATCH,
-    /** Both sides named multiplexers, and none is on both lists. */
+    /** The two sides have no multiplexer in common. */
     NO_COMMON_MUXER,
-    /** As many messages were sent as one key may encrypt. */
+    /** The key has been used for the maximum number of messages. */
     NONCES_EXHAUSTED
   }
 
@@ -31,7 +34,6 @@ public final class NoiseException extends IOException {
     this.reason = reason;
   }
 
-  /** The kind of failure. */
   public Reason reason() {
     return reason;
   }

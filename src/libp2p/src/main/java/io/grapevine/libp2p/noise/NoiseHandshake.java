@@ -10,13 +10,13 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One side of the handshake of a secure channel, as a state machine over whole messages: the driver
- * sends what {@link #start} and {@link #receive} answer, each behind a length of two bytes, and
- * passes on what arrives.
+ * One side of the Noise handshake, as a state machine over complete messages. The driver sends the
+ * messages that {@link #start} and {@link #receive} return, each with a two-byte length prefix, and
+ * passes received messages to {@link #receive}.
  *
- * <p>The other side's signature and, where one is expected, its peer id are checked before anything
- * else of it is looked at. After a failure every key is dropped and the object cannot be used. For
- * one thread at a time.
+ * <p>The remote's signature and, if a specific peer is expected, its peer id are verified before
+ * the rest of its payload is used. After a failure, all keys are discarded and the instance is
+ * unusable. Not thread-safe.
  */
 public final class NoiseHandshake {
 
@@ -29,7 +29,7 @@ public final class NoiseHandshake {
   private final boolean initiator;
   private Stage stage;
 
-  /** What the side does next. */
+  /** The step that this side performs next. */
   private enum Stage {
     SENDS_FIRST,
     AWAITS_FIRST,
@@ -47,7 +47,7 @@ public final class NoiseHandshake {
     record Reply(byte[] message) implements Step {}
 
     /**
-     * The channel is there, once this message was sent.
+     * The handshake is complete once this message has been sent.
      *
      * @param message the last message, empty if there is none to send
      */
@@ -64,7 +64,7 @@ public final class NoiseHandshake {
       SecureRandom random,
       boolean initiator) {
     if (muxers.size() > NoisePayload.MAX_MUXERS) {
-      throw new IllegalArgumentException(muxers.size() + " multiplexers are too many");
+      throw new IllegalArgumentException(muxers.size() + " multiplexers exceed the limit");
     }
     this.identity = identity;
     this.expectedPeer = expectedPeer;
@@ -76,9 +76,10 @@ public final class NoiseHandshake {
   }
 
   /**
-   * The side that dialled a known peer.
+   * Creates the dialling side of a handshake with a specific peer.
    *
-   * @param muxers our multiplexers in order of preference; empty leaves the choice to a negotiation
+   * @param muxers our multiplexers in order of preference; if empty, the multiplexer is negotiated
+   *     after the handshake
    */
   public static NoiseHandshake initiator(
       NoiseCipher cipher,
@@ -89,32 +90,32 @@ public final class NoiseHandshake {
     return new NoiseHandshake(cipher, identity, expectedPeer, muxers, random, true);
   }
 
-  /** The side that dialled and accepts any peer. */
+  /** Creates the dialling side of a handshake that accepts any peer. */
   public static NoiseHandshake initiator(
       NoiseCipher cipher, NoiseIdentity identity, List<String> muxers, SecureRandom random) {
     return new NoiseHandshake(cipher, identity, null, muxers, random, true);
   }
 
-  /** The side that was dialled. */
+  /** Creates the listening side of a handshake. */
   public static NoiseHandshake responder(
       NoiseCipher cipher, NoiseIdentity identity, List<String> muxers, SecureRandom random) {
     return new NoiseHandshake(cipher, identity, null, muxers, random, false);
   }
 
-  /** The first message; the initiator calls this once, the responder never. */
+  /** Returns the first message. Only the initiator calls this, exactly once. */
   public byte[] start() throws NoiseException {
     if (stage != Stage.SENDS_FIRST) {
-      throw new IllegalStateException("a handshake cannot start when it is " + stage);
+      throw new IllegalStateException("cannot start a handshake in state " + stage);
     }
     stage = Stage.AWAITS_SECOND;
     return xx.writeFirst(NO_BYTES);
   }
 
   /**
-   * Takes the other side's next message, without its length.
+   * Processes the remote's next message, without its length prefix.
    *
-   * @throws NoiseException if the message is malformed or not authentic, the other side is not who
-   *     it should be, or no multiplexer is common; the connection must be closed
+   * @throws NoiseException if the message is malformed or not authentic, the remote is not the
+   *     expected peer, or there is no common multiplexer; the connection must be closed
    */
   public Step receive(byte[] message) throws NoiseException {
     boolean completed = false;
@@ -131,7 +132,7 @@ public final class NoiseHandshake {
     }
   }
 
-  /** Gives up and drops every key, for instance when the time is over. */
+  /** Aborts the handshake and discards all keys, for example after a timeout. */
   public void abort() {
     stage = Stage.ENDED;
     xx.destroy();
@@ -140,7 +141,7 @@ public final class NoiseHandshake {
   private Step advance(byte[] message) throws NoiseException, MalformedException {
     return switch (stage) {
       case AWAITS_FIRST -> {
-        // A payload cannot be secret yet, so there should be none; if there is, it is not used.
+        // The first message is not encrypted, so it should have no payload. Any payload is ignored.
         xx.readFirst(message);
         stage = Stage.AWAITS_THIRD;
         yield new Step.Reply(xx.writeSecond(identity.payload(muxers).encode()));
@@ -159,7 +160,7 @@ public final class NoiseHandshake {
         yield new Step.Established(NO_BYTES, establish(remoteKey, muxer, payload.incarnation()));
       }
       case SENDS_FIRST, ENDED ->
-          throw new IllegalStateException("no message can be received when it is " + stage);
+          throw new IllegalStateException("cannot receive a message in state " + stage);
     };
   }
 
@@ -167,18 +168,19 @@ public final class NoiseHandshake {
     PublicKey key = PublicKey.decode(payload.identityKey());
     if (!key.verify(NoiseIdentity.signedBytes(xx.remoteStatic()), payload.signature())) {
       throw new NoiseException(
-          Reason.NOT_AUTHENTIC, "Noise key is not signed by the identity it is shown with");
+          Reason.NOT_AUTHENTIC, "Noise key is not signed by the peer's identity key");
     }
     PeerId expected = expectedPeer;
     if (expected != null && !expected.equals(key.peerId())) {
       throw new NoiseException(
-          Reason.IDENTITY_MISMATCH, "peer is " + key.peerId() + ", expected was " + expected);
+          Reason.IDENTITY_MISMATCH, "peer is " + key.peerId() + ", expected " + expected);
     }
     return key;
   }
 
   /**
-   * The first multiplexer of the initiator that the responder has; null if either side named none.
+   * Returns the initiator's first multiplexer that the responder supports, or null if either side
+   * listed none.
    */
   private static @Nullable String chooseMuxer(List<String> initiators, List<String> responders)
       throws NoiseException {

@@ -10,8 +10,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The static Noise key of a host, signed by the host's identity. It is made once per host, since a
- * signature costs more than the rest of a handshake message.
+ * A host's static Noise key, signed with its identity key. It is created once per host, because
+ * signing is more expensive than the rest of a handshake message.
  */
 public final class NoiseIdentity {
 
@@ -35,7 +35,7 @@ public final class NoiseIdentity {
     return new NoiseIdentity(keyPair, DhKeyPair.generate(random), null);
   }
 
-  /** The same; the handshakes also contain the incarnation of the peer. */
+  /** Creates a new signed static key whose handshakes also carry the peer's incarnation. */
   public static NoiseIdentity create(
       KeyPair keyPair, SecureRandom random, Incarnation incarnation) {
     return new NoiseIdentity(keyPair, DhKeyPair.generate(random), incarnation);

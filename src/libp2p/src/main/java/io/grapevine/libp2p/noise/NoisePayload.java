@@ -11,14 +11,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The payload of the second and third handshake message: identity key (1), its signature of the
- * static key (2), and extensions (4) with the multiplexers (2) in order of preference. An empty
- * extension means the same as none, since an older schema used the number for a byte string.
- * Numbers above 1024 are free for experiments; one holds the incarnation of the peer.
+ * The payload of the second and third handshake messages: the identity key (field 1), its signature
+ * over the static key (field 2), and the extensions (field 4), which list the multiplexers in order
+ * of preference. Empty extensions are treated as absent, because an older schema used that field
+ * for a byte string. Extension numbers above 1024 are free for experiments, and we use one for the
+ * peer's incarnation.
  *
  * @param muxers the protocol ids of the multiplexers, at most {@link #MAX_MUXERS}; empty if the
- *     peer did not say
- * @param incarnation the peer's incarnation, or null if the peer did not state it
+ *     peer listed none
+ * @param incarnation the peer's incarnation, or null if the peer did not send one
  */
 // The arrays are immutable values by contract.
 @SuppressWarnings("ArrayRecordComponent")
@@ -52,7 +53,7 @@ record NoisePayload(
     byte[] extensionBytes = Protobuf.bytes(payload.getExtensions(), MAX_EXTENSION_BYTES);
     HandshakeExtensions extensions = Protobuf.parse(HandshakeExtensions.parser(), extensionBytes);
     if (extensions.getMuxersCount() > MAX_MUXERS) {
-      throw new MalformedException("more than " + MAX_MUXERS + " multiplexers are named");
+      throw new MalformedException("more than " + MAX_MUXERS + " multiplexers are listed");
     }
     List<String> muxers = new ArrayList<>();
     for (ByteString muxer : extensions.getMuxersList().asByteStringList()) {

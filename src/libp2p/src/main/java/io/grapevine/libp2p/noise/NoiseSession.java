@@ -6,13 +6,13 @@ import java.util.Optional;
 /**
  * An established secure channel.
  *
- * @param remotePeer the proven identity of the other peer
+ * @param remotePeer the authenticated identity of the other peer
  * @param transcript the hash of the handshake, the same on both sides and unique to the session;
- *     not to be modified
- * @param sender the cipher state that encrypts what this side sends; for one thread at a time
- * @param receiver the cipher state that decrypts what this side receives; for one thread at a time
+ *     must not be modified
+ * @param sender the cipher state that encrypts what this side sends; not thread-safe
+ * @param receiver the cipher state that decrypts what this side receives; not thread-safe
  * @param muxer the multiplexer agreed on in the handshake; if empty, it has to be negotiated
- * @param incarnation the process of the other peer, if the peer named it
+ * @param incarnation the other peer's incarnation, if it sent one
  */
 // The array is an immutable value by contract.
 @SuppressWarnings("ArrayRecordComponent")

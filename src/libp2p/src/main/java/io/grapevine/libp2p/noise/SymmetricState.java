@@ -29,7 +29,7 @@ final class SymmetricState {
     try {
       this.sha256 = MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JDK has SHA-256", e);
+      throw new IllegalStateException("SHA-256 is not available", e);
     }
     // A name that is no longer than a hash is padded with zeros, and not hashed.
     this.hash =
@@ -53,7 +53,10 @@ final class SymmetricState {
     Arrays.fill(derived[1], (byte) 0);
   }
 
-  /** The ciphertext, or before the first key the plaintext itself. */
+  /**
+   * Encrypts the plaintext, or returns it unchanged if there is no key yet, and mixes the result
+   * into the hash.
+   */
   byte[] encryptAndHash(byte[] plaintext) throws NoiseException {
     CipherState current = cipher;
     byte[] out = plaintext;
@@ -70,7 +73,7 @@ final class SymmetricState {
     byte[] out = ciphertext;
     if (current != null) {
       if (ciphertext.length < CipherState.TAG_BYTES) {
-        throw new NoiseException(Reason.MALFORMED, "Noise handshake message is cut short");
+        throw new NoiseException(Reason.MALFORMED, "Noise handshake message is truncated");
       }
       out = new byte[ciphertext.length - CipherState.TAG_BYTES];
       current.decrypt(hash, ciphertext, 0, ciphertext.length, out, 0);
@@ -84,7 +87,7 @@ final class SymmetricState {
     return hash.clone();
   }
 
-  /** The ciphers of the session, first that from the initiator to the responder. */
+  /** Returns the session's two ciphers, with the initiator-to-responder cipher first. */
   CipherState[] split() {
     byte[][] derived = derive(chainingKey, new byte[0]);
     destroy();
@@ -95,8 +98,8 @@ final class SymmetricState {
   }
 
   /**
-   * HKDF over HMAC-SHA256 (RFC 5869) as Noise uses it: the chaining key is the salt, there is no
-   * info. Returns two outputs of 32 bytes.
+   * HKDF over HMAC-SHA256 (RFC 5869) as used by Noise, with the chaining key as the salt and an
+   * empty info string. Returns two 32-byte outputs.
    */
   static byte[][] derive(byte[] chainingKey, byte[] input) {
     try {
@@ -109,7 +112,7 @@ final class SymmetricState {
       mac.update((byte) 2);
       return new byte[][] {first, mac.doFinal()};
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("every JDK has " + HMAC, e);
+      throw new IllegalStateException(HMAC + " is not available", e);
     }
   }
 

@@ -9,8 +9,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The three messages of the pattern XX (Noise Protocol Framework, section 7.5), each method one of
- * them on one side, to be called in order:
+ * The three messages of the pattern XX (Noise Protocol Framework, section 7.5), with one method per
+ * message and side. The methods must be called in order:
  *
  * <pre>
  *   → e
@@ -29,7 +29,8 @@ final class XxHandshake {
   private byte[] remoteEphemeral = {};
   private byte[] remoteStatic = {};
 
-  // Generated with the side's first message, so that a silent stranger costs nothing.
+  // Generated lazily with this side's first message, so that a client that never sends anything
+  // causes no key generation.
   private @Nullable DhKeyPair ownEphemeral;
 
   XxHandshake(
@@ -85,7 +86,7 @@ final class XxHandshake {
     return readPayload(in);
   }
 
-  /** The other side's static key, once its message was read. */
+  /** Returns the remote's static key, which is available once its message has been read. */
   byte[] remoteStatic() {
     return remoteStatic;
   }
@@ -95,14 +96,16 @@ final class XxHandshake {
     return symmetric.hash();
   }
 
-  /** Ends the handshake; the first cipher is that from the initiator to the responder. */
+  /**
+   * Completes the handshake and returns both ciphers, with the initiator-to-responder cipher first.
+   */
   CipherState[] split() {
     CipherState[] ciphers = symmetric.split();
     destroy();
     return ciphers;
   }
 
-  /** Forgets everything secret but the static key, which serves other sessions too. */
+  /** Erases all secrets except the static key, which other sessions share. */
   void destroy() {
     symmetric.destroy();
     if (ownEphemeral != null) {
@@ -132,7 +135,7 @@ final class XxHandshake {
 
   private static byte[] take(ByteBuffer in, int length) throws NoiseException {
     if (in.remaining() < length) {
-      throw new NoiseException(Reason.MALFORMED, "Noise handshake message is cut short");
+      throw new NoiseException(Reason.MALFORMED, "Noise handshake message is truncated");
     }
     byte[] bytes = new byte[length];
     in.get(bytes);

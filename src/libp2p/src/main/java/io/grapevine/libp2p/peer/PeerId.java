@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The id of a peer: the multihash of its encoded public key (libp2p specification "Peer Ids and
- * Keys"). The id contains a key of at most 42 bytes, such as every Ed25519 key, and the SHA2-256
- * digest of a longer one. Ids are ordered by their unsigned bytes.
+ * Keys"). A key of up to 42 bytes, such as any Ed25519 key, is embedded in the id; a longer key is
+ * hashed with SHA2-256. Ids are ordered by their unsigned bytes.
  */
 public final class PeerId implements Comparable<PeerId> {
 
@@ -21,7 +21,7 @@ public final class PeerId implements Comparable<PeerId> {
   private final byte[] bytes;
   private final int hashCode;
 
-  // Printing costs some microseconds; a race only prints twice.
+  // Cached lazily, because formatting takes microseconds. A race is benign: it only formats twice.
   private @Nullable String text;
 
   private PeerId(Multihash hash) {
@@ -52,7 +52,7 @@ public final class PeerId implements Comparable<PeerId> {
   }
 
   /**
-   * Reads the binary form, a multihash and nothing behind it.
+   * Decodes the binary form, which is a multihash without trailing bytes.
    *
    * @throws MalformedException if the hash is neither a SHA2-256 digest nor a short key
    */
@@ -60,7 +60,7 @@ public final class PeerId implements Comparable<PeerId> {
     return new PeerId(Multihash.decode(multihash));
   }
 
-  /** The id that a text is; empty if it is none. */
+  /** Parses a peer id, or returns empty if the string is not a valid one. */
   public static Optional<PeerId> ofText(String text) {
     try {
       return Optional.of(parse(text));
@@ -69,7 +69,7 @@ public final class PeerId implements Comparable<PeerId> {
     }
   }
 
-  /** The peer at the end of an address; empty if the address names none. */
+  /** Returns the peer id at the end of an address, if there is one. */
   public static Optional<PeerId> at(Multiaddr address) {
     return address.peer().map(PeerId::new);
   }
@@ -79,7 +79,7 @@ public final class PeerId implements Comparable<PeerId> {
     return hash;
   }
 
-  /** The binary form; not to be modified. */
+  /** The binary form; must not be modified. */
   public byte[] toBytes() {
     return bytes;
   }
@@ -91,7 +91,7 @@ public final class PeerId implements Comparable<PeerId> {
         : Optional.empty();
   }
 
-  /** The last six characters of the text, for log lines; not unique. */
+  /** Returns the last six characters of the base58 form, for log messages. They are not unique. */
   public String toShortString() {
     String full = toString();
     return full.substring(Math.max(0, full.length() - SHORT_CHARS));

@@ -6,23 +6,28 @@ import java.io.InputStream;
 import java.io.OutputStream;
 
 /**
- * An exchange between the Noise handshake and Yamux, in which two peers can show that they belong
- * to a network before either has to admit the other. It counts against the limits of handshakes.
+ * An exchange between the Noise handshake and Yamux, in which two peers can prove their membership
+ * of a network before either admits the other. It counts towards the handshake limits.
  *
- * <p>Peers that greet each other are outside libp2p's specification anyway. So afterwards they mix
- * the network key into the keys of Noise, and no longer encrypt each byte twice.
+ * <p>After a greeting, both peers mix the network key into the Noise keys, which avoids encrypting
+ * every byte twice. This deviates from the libp2p specification, but so does the greeting itself,
+ * so no compatibility is lost.
  */
 public interface Greeting {
-  /** Offered in the Noise handshake as a multiplexer. A peer that does not know it skips it. */
+  /**
+   * Returns the protocol id, which is offered as a multiplexer in the Noise handshake. Peers that
+   * do not know it ignore it.
+   */
   String protocol();
 
   /**
-   * Runs the exchange over the encrypted channel. Written bytes leave when a read has to wait, and
-   * at the end.
+   * Runs the exchange over the encrypted channel. Output is flushed before a read blocks, and when
+   * the exchange ends.
    *
-   * @param peer the remote peer, which has proven its identity and that it has the key
+   * @param peer the remote peer, which has proven its identity and its possession of the network
+   *     key
    * @param outbound whether this side dialled
-   * @throws IOException to end the connection; a dial fails with its message
+   * @throws IOException to close the connection; a dial fails with its message
    */
   void exchange(PeerId peer, boolean outbound, InputStream in, OutputStream out) throws IOException;
 }

@@ -8,29 +8,29 @@ import org.bouncycastle.crypto.params.KeyParameter;
 import org.bouncycastle.crypto.params.ParametersWithIV;
 
 /**
- * XSalsa20 over the bytes of one direction of a connection; encrypting and decrypting are the same.
- * For one thread at a time.
+ * Applies XSalsa20 to one direction of a connection. Encryption and decryption are the same
+ * operation. Not thread-safe.
  */
 public final class NetworkCipher {
-  /** Length of the nonce that comes before the first byte. */
+  /** Size in bytes of the nonce that precedes the encrypted data. */
   public static final int NONCE_BYTES = 24;
 
   private final KeyStream stream = new KeyStream();
   private final byte[] block = new byte[KeyStream.BLOCK_BYTES];
 
-  /** Bytes of the block that are used up. */
+  /** Number of bytes already consumed from the current keystream block. */
   private int used = KeyStream.BLOCK_BYTES;
 
   /**
-   * Begins a direction.
+   * Creates the cipher for one direction of a connection.
    *
-   * @param nonce {@value #NONCE_BYTES} bytes, drawn by the side that sends
+   * @param nonce {@value #NONCE_BYTES} bytes, chosen at random by the sender
    */
   public NetworkCipher(PreSharedKey key, byte[] nonce) {
     stream.init(true, new ParametersWithIV(new KeyParameter(key.toBytes()), nonce));
   }
 
-  /** Turns the next bytes; source and target may be the same. */
+  /** Encrypts or decrypts the next bytes. Source and target may be the same array. */
   public void apply(byte[] source, int offset, int length, byte[] target, int targetOffset) {
     for (int done = 0; done < length; ) {
       int blocks = Math.min((length - done) / block.length, KeyStream.MAX_BLOCKS);
@@ -47,7 +47,7 @@ public final class NetworkCipher {
     }
   }
 
-  /** Works on whole blocks: the engine's own way, byte by byte, takes twice as long. */
+  /** Processes whole blocks, which is twice as fast as the engine's byte-by-byte implementation. */
   private static final class KeyStream extends XSalsa20Engine {
     static final int BLOCK_BYTES = 64;
     static final int MAX_BLOCKS = 32;
@@ -61,7 +61,10 @@ public final class NetworkCipher {
       advanceCounter();
     }
 
-    /** Copies to words and back, because the C1 compiler is slow to read a word of bytes. */
+    /**
+     * Copies the data to an int array and back, because reading ints from a byte array is slow
+     * under the C1 compiler.
+     */
     void apply(byte[] source, int offset, int blocks, byte[] target, int targetOffset) {
       int count = blocks * BLOCK_WORDS;
       view(source, offset, blocks).get(words, 0, count);

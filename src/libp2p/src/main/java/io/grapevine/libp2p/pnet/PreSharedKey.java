@@ -27,14 +27,14 @@ public final class PreSharedKey {
   }
 
   /**
-   * A key of these bytes.
+   * Creates a key from its raw bytes.
    *
-   * @throws MalformedException if there are not {@value #BYTES} of them
+   * @throws MalformedException if the length is not {@value #BYTES} bytes
    */
   public static PreSharedKey of(byte[] bytes) throws MalformedException {
     if (bytes.length != BYTES) {
       throw new MalformedException(
-          "a network key has %s bytes, not %s".formatted(BYTES, bytes.length));
+          "a network key must have %s bytes, not %s".formatted(BYTES, bytes.length));
     }
     return new PreSharedKey(bytes.clone());
   }
@@ -53,13 +53,13 @@ public final class PreSharedKey {
   /**
    * Reads the file format that go-libp2p, js-libp2p and Kubo share, known as {@code swarm.key}.
    *
-   * @throws MalformedException if it is anything else
+   * @throws MalformedException if the content is not in this format
    */
   public static PreSharedKey parse(String file) throws MalformedException {
     List<String> lines = file.lines().map(String::strip).filter(line -> !line.isEmpty()).toList();
     if (lines.size() != 3 || !lines.getFirst().equals(HEADER)) {
       throw new MalformedException(
-          "a network key has three lines: %s, %s and 64 hexadecimal digits"
+          "a network key must have three lines: %s, %s and 64 hexadecimal digits"
               .formatted(HEADER, BASE16));
     }
     try {
@@ -69,14 +69,14 @@ public final class PreSharedKey {
         default -> throw new MalformedException("unknown encoding of a key: " + lines.get(1));
       };
     } catch (IllegalArgumentException wrong) {
-      throw new MalformedException("the digits of the network key are broken");
+      throw new MalformedException("the network key is not valid hex or base64");
     }
   }
 
   /**
-   * Reads one or more {@code swarm.key} files that were written one behind the other.
+   * Parses one or more concatenated {@code swarm.key} files.
    *
-   * @throws MalformedException if one of them is anything else
+   * @throws MalformedException if any of them is invalid
    */
   public static List<PreSharedKey> parseAll(String files) throws MalformedException {
     List<PreSharedKey> keys = new ArrayList<>();
@@ -86,12 +86,18 @@ public final class PreSharedKey {
     return List.copyOf(keys);
   }
 
-  /** Names the key in a log without revealing it: the first eight digits of its SHA-256. */
+  /**
+   * Returns the first eight hex digits of the key's SHA-256, which identify it in logs without
+   * revealing it.
+   */
   public String fingerprint() {
     return HexFormat.of().formatHex(Multihash.sha256(bytes).digest(), 0, 4);
   }
 
-  /** Such as {@code network key 1a2b3c4d or 5e6f7a8b}; {@code no network key} for none. */
+  /**
+   * Describes the keys for a message, such as {@code network key 1a2b3c4d or 5e6f7a8b}, or {@code
+   * no network key} if the list is empty.
+   */
   public static String describe(List<PreSharedKey> keys) {
     return keys.isEmpty()
         ? "no network key"
@@ -119,7 +125,7 @@ public final class PreSharedKey {
     return Arrays.hashCode(bytes);
   }
 
-  /** Does not contain the key. */
+  /** Returns a fixed string that does not reveal the key. */
   @Override
   public String toString() {
     return "a network key";

@@ -3,8 +3,8 @@
  * from the first one on, are encrypted with a key that the members share. {@link
  * io.grapevine.libp2p.pnet.PreSharedKey} is that key, {@link
  * io.grapevine.libp2p.pnet.NetworkCipher} encrypts one direction of a connection, and {@link
- * io.grapevine.libp2p.pnet.PrivateNetwork} provides a host with its keys. The cipher keeps
- * strangers out; secrecy and identity come from Noise, which runs inside.
+ * io.grapevine.libp2p.pnet.PrivateNetwork} provides a host with its keys. The cipher only keeps
+ * non-members out. Confidentiality and authentication come from Noise, which runs on top of it.
  */
 @NullMarked
 package io.grapevine.libp2p.pnet;

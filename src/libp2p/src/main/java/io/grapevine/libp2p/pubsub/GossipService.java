@@ -5,17 +5,17 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Port: signed gossip by topic, as each libp2p stack has it. {@link PubSub} is the one of this
- * stack. Safe for use by many threads. A call throws an {@link IllegalStateException} if the router
- * does not answer in time.
+ * The API for signed publish/subscribe that every libp2p stack provides. {@link PubSub} is this
+ * stack's implementation. Implementations are thread-safe, and throw an {@link
+ * IllegalStateException} if the router does not respond in time.
  */
 public interface GossipService extends AutoCloseable {
   /**
    * Subscribes to a topic: informs all peers and fills the mesh immediately.
    *
-   * @param reader the reader that gets each message of other peers once. Messages can arrive at the
-   *     same time and out of order. A rejected one lowers the score of its sender
-   * @throws IllegalStateException if this peer has subscribed to the topic already
+   * @param reader receives each message from other peers once. Messages can arrive concurrently and
+   *     out of order. A rejected one lowers the score of its sender
+   * @throws IllegalStateException if this peer is already subscribed to the topic
    * @throws IllegalArgumentException if the topic is empty or too long
    */
   void subscribe(String topic, TopicReader reader);
@@ -24,16 +24,19 @@ public interface GossipService extends AutoCloseable {
    * Signs a message and queues it for the topic's peers. This peer need not have subscribed.
    *
    * @param message the payload, which must not be modified afterwards
-   * @return the number of peers for which the message was queued, which is no acknowledgement
+   * @return the number of peers for which the message was queued, which does not imply delivery
    * @throws IllegalArgumentException if the message does not fit into one RPC, or the topic is
    *     empty or too long
    */
   int publish(String topic, byte[] message);
 
-  /** Connected peers that have subscribed to the topic and can be sent to. */
+  /**
+   * Returns the connected peers that have subscribed to the topic and to which messages can be
+   * sent.
+   */
   Set<PeerId> subscribers(String topic);
 
-  /** The topics that this peer has subscribed to, in that order. */
+  /** Returns the topics that this peer has subscribed to, in order of subscription. */
   List<TopicSnapshot> topics();
 
   @Override

@@ -25,12 +25,15 @@ import java.util.concurrent.ConcurrentHashMap;
 /**
  * Reads the streams that peers open to us, one per peer. A newer stream replaces the older one,
  * whose connection may be dead. RPCs are decoded here, on the stream's own thread. While the
- * router's mailbox is full, nothing more is read, which slows the sender down. Until the router has
- * an RPC, its bytes come from memory that all peers share.
+ * router's mailbox is full, nothing more is read, which slows the sender down. Until an RPC is
+ * handed to the router, its bytes are charged to a memory budget that all peers share.
  */
 final class IncomingStreams {
 
-  /** A stream may be silent for ever; the wait is renewed after this time. */
+  /**
+   * Read timeout while a stream is idle. The read is simply retried, since a stream may stay idle
+   * indefinitely.
+   */
   private static final Duration IDLE_READ = Duration.ofHours(1);
 
   /** How long the rest of a frame may take after its first byte. */
@@ -63,7 +66,7 @@ final class IncomingStreams {
       observer.count(GossipCounter.MALFORMED_RPC, "", 1);
       throw e;
     } catch (IOException e) {
-      // A replaced stream was reset by us, which is no failure.
+      // Ignore the failure if we reset the stream ourselves because a newer one replaced it.
       if (current.remove(peer, stream)) {
         throw e;
       }
@@ -113,19 +116,25 @@ final class IncomingStreams {
     }
   }
 
-  /** Returns the next byte, however long it takes; negative at the end. */
+  /**
+   * Blocks without a timeout until the next byte arrives. Returns a negative value at the end of
+   * the stream.
+   */
   static int awaitByte(Stream stream, InputStream in) throws IOException {
     stream.readTimeout(IDLE_READ);
     while (true) {
       try {
         return in.read();
       } catch (SocketTimeoutException e) {
-        // A silent stream is healthy; the host checks whether its connection is alive.
+        // An idle stream is not an error. The host checks whether its connection is alive.
       }
     }
   }
 
-  /** Counts what one peer has sent, and ends its stream if there is no memory for that. */
+  /**
+   * Charges received bytes to the peer's memory account, and fails the read if the budget is
+   * exceeded.
+   */
   private static final class CountedInput extends FilterInputStream {
     private final ByteAccount account;
     private long held;
@@ -140,16 +149,16 @@ final class IncomingStreams {
       int count = super.read(target, offset, length);
       held += Math.max(0, count);
       if (!account.allows(held)) {
-        throw new IOException("there is no memory for an RPC of this peer");
+        throw new IOException("this peer's RPC exceeds the gossip memory budget");
       }
-      account.settle(held);
+      account.setHeld(held);
       return count;
     }
 
-    /** The bytes until now are not held any more. */
+    /** Releases all bytes charged so far. */
     void release() {
       held = 0;
-      account.settle(0);
+      account.setHeld(0);
     }
   }
 }

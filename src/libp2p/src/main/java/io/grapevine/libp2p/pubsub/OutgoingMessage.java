@@ -7,13 +7,13 @@ import java.io.IOException;
 import java.io.OutputStream;
 
 /**
- * A message that waits for one or more receivers.
+ * A message that is queued for one or more receivers.
  *
- * @param isCopy whether it is forwarded for others: its receivers may get it elsewhere too, so it
- *     can wait a little
+ * @param isCopy whether it is being forwarded, in which case it may be delayed briefly, because its
+ *     receivers may also get it from another peer
  */
 record OutgoingMessage(GossipMessage message, boolean isCopy) {
-  /** Bytes on the stream. */
+  /** Returns the size on the wire in bytes, including framing. */
   int size() {
     int rpcBytes = RpcEncoder.rpcBytes(message);
     return UnsignedVarint.sizeOf(rpcBytes) + rpcBytes;

@@ -20,17 +20,17 @@ import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 
 /**
- * The queue of the stream to one peer: control first, then messages, both limited.
+ * The bounded send queue for one peer. Control RPCs are sent before messages.
  *
- * <p>With too many messages, the author with the most loses its oldest one, so that an author who
- * floods a topic displaces only its own messages. With too much control, the queue breaks the
- * stream: the two sides would disagree if some were lost, and a new stream starts with all
- * subscriptions. The bytes of messages come from memory that is shared with the queues of other
- * peers.
+ * <p>When there are too many messages, the oldest message from the author with the most queued
+ * messages is dropped, so an author who floods a topic only displaces its own messages. When there
+ * are too many control RPCs, the stream is aborted: dropping one would leave the two sides
+ * inconsistent, whereas a new stream starts by resending all subscriptions. Queued messages are
+ * charged to a memory budget that is shared with the other peers' queues.
  */
 final class OutgoingQueue {
 
-  /** Messages taken at a time, so that new control need not wait long. */
+  /** Maximum number of messages per batch, so that new control RPCs are not delayed for long. */
   private static final int BATCH_MESSAGES = 16;
 
   private final QueueLimits limits;
@@ -38,12 +38,12 @@ final class OutgoingQueue {
   private final IntConsumer dropped;
 
   /**
-   * Wakes the writer. Not {@code notifyAll}: that wakes a virtual thread by way of a platform
-   * thread, which takes long on a busy machine.
+   * Wakes the writer. {@code notifyAll} is avoided because it wakes a virtual thread via a platform
+   * thread, which is slow on a busy machine.
    */
   private final Semaphore wakeUps = new Semaphore(0);
 
-  // All below is guarded by this.
+  // The fields below are guarded by this.
   private final Deque<Rpc> controls = new ArrayDeque<>();
   private final Deque<OutgoingMessage> messages = new ArrayDeque<>();
   private int bytes;
@@ -51,18 +51,19 @@ final class OutgoingQueue {
   private int stream;
   private long lastTaken;
 
-  /** Whether the writer waits a moment, so that copies are written together. */
+  /** Whether the writer is waiting briefly in order to batch forwarded messages. */
   private boolean isPacing;
 
   private boolean isAccepting;
   private boolean isBroken;
 
-  /** Whether the stream ends when everything that waits is written. */
+  /** Whether the stream should be closed once the queue has been drained. */
   private boolean isFinishing;
 
   /**
    * @param memory the account that is charged for queued messages; it is closed with the queue
-   * @param dropped a callback that gets the number of messages that a full queue has lost
+   * @param dropped a callback that receives the number of messages dropped because the queue was
+   *     full
    */
   OutgoingQueue(QueueLimits limits, ByteAccount memory, IntConsumer dropped) {
     this.limits = limits;
@@ -72,9 +73,10 @@ final class OutgoingQueue {
   }
 
   /**
-   * Prepares for a new stream. The queue is empty and refuses everything until {@link #accept}.
+   * Prepares for a new stream. The queue is cleared, and rejects all additions until {@link
+   * #accept} is called.
    *
-   * @return the number of the stream, for {@link #breakOff(int)} and {@link #finish}
+   * @return the number of the stream, for {@link #abort(int)} and {@link #finish}
    */
   synchronized int reset() {
     clear();
@@ -86,30 +88,31 @@ final class OutgoingQueue {
   }
 
   /**
-   * Starts to accept control and messages for a stream. After a stream that was finished, waiting
-   * messages are kept. Control is not: the first RPC of the new stream replaces it.
+   * Starts accepting control RPCs and messages for a stream. Messages left over from a finished
+   * stream are kept. Leftover control RPCs are discarded, because the new stream's first RPC
+   * supersedes them.
    */
   synchronized void accept() {
     controls.clear();
     isAccepting = !isBroken;
   }
 
-  /** Ends the current stream and wakes its writer. */
-  synchronized void breakOff() {
+  /** Aborts the current stream, discards the queue and wakes the writer. */
+  synchronized void abort() {
     clear();
     isAccepting = false;
     isBroken = true;
     wakeUps.release();
   }
 
-  /** Ends the stream with this number if it is the current one. */
-  synchronized void breakOff(int ended) {
+  /** Aborts the stream with the given number, if it is still the current one. */
+  synchronized void abort(int ended) {
     if (ended == stream) {
-      breakOff();
+      abort();
     }
   }
 
-  /** Ends the stream with this number when everything that waits is written. */
+  /** Requests that the stream with the given number be closed once the queue has been drained. */
   synchronized void finish(int finished) {
     if (finished == stream && !isBroken) {
       isFinishing = true;
@@ -117,7 +120,10 @@ final class OutgoingQueue {
     }
   }
 
-  /** Whether the stream was finished; what is added from now on waits for the next one. */
+  /**
+   * Returns whether the stream was finished gracefully, and clears that state. Anything added
+   * afterwards is queued for the next stream.
+   */
   synchronized boolean takeFinished() {
     boolean isFinished = isFinishing && !isBroken;
     isFinishing = false;
@@ -135,16 +141,16 @@ final class OutgoingQueue {
       return;
     }
     if (controls.size() >= limits.maxOutgoingControls()) {
-      breakOff();
+      abort();
       return;
     }
     controls.add(rpc);
     wakeUps.release();
   }
 
-  /** Adds a message; false if there is no stream. */
+  /** Adds a message. Returns false if no stream is open. */
   boolean addMessage(OutgoingMessage message) {
-    int lost;
+    int droppedCount;
     synchronized (this) {
       if (!isAccepting) {
         return false;
@@ -152,45 +158,46 @@ final class OutgoingQueue {
       messages.add(message);
       bytes += message.size();
       copies += message.isCopy() ? 1 : 0;
-      lost = makeRoom();
-      memory.settle(bytes);
+      droppedCount = dropExcess();
+      memory.setHeld(bytes);
       if (!isPacing || isUrgent()) {
         wakeUps.release();
       }
     }
-    if (lost > 0) {
-      dropped.accept(lost);
+    if (droppedCount > 0) {
+      dropped.accept(droppedCount);
     }
     return true;
   }
 
-  private int makeRoom() {
-    int lost = 0;
+  private int dropExcess() {
+    int droppedCount = 0;
     if (messages.size() > limits.maxOutgoingMessages()) {
-      dropOldestOfGreediest(any -> 1);
-      lost++;
+      dropOldestOfLargestAuthor(any -> 1);
+      droppedCount++;
     }
     while ((bytes > limits.maxOutgoingBytes() && messages.size() > 1)
         || (!messages.isEmpty() && !memory.allows(bytes))) {
-      dropOldestOfGreediest(OutgoingMessage::size);
-      lost++;
+      dropOldestOfLargestAuthor(OutgoingMessage::size);
+      droppedCount++;
     }
-    return lost;
+    return droppedCount;
   }
 
-  private void dropOldestOfGreediest(ToIntFunction<OutgoingMessage> measure) {
+  private void dropOldestOfLargestAuthor(ToIntFunction<OutgoingMessage> measure) {
     Map<PeerId, Integer> shares = new LinkedHashMap<>();
     messages.forEach(
         each -> shares.merge(each.message().author(), measure.applyAsInt(each), Integer::sum));
-    PeerId greediest = Collections.max(shares.entrySet(), Map.Entry.comparingByValue()).getKey();
-    removeFirst(each -> each.message().author().equals(greediest));
+    PeerId largestAuthor =
+        Collections.max(shares.entrySet(), Map.Entry.comparingByValue()).getKey();
+    removeFirst(each -> each.message().author().equals(largestAuthor));
   }
 
-  /** The peer has a message: a waiting copy of it is not sent. */
+  /** Removes a queued forwarded message because the peer already has it. */
   synchronized void withdraw(MessageId message) {
     if (copies > 0) {
       removeFirst(waiting -> waiting.isCopy() && waiting.message().id().equals(message));
-      memory.settle(bytes);
+      memory.setHeld(bytes);
     }
   }
 
@@ -227,7 +234,7 @@ final class OutgoingQueue {
         }
       }
       if (wait == Long.MAX_VALUE) {
-        // Each timed wait of a virtual thread wakes the JDK's timer thread.
+        // Avoid a timed wait, which on a virtual thread also wakes the JDK's timer thread.
         wakeUps.acquire();
       } else {
         boolean _ = wakeUps.tryAcquire(wait, TimeUnit.NANOSECONDS);
@@ -244,7 +251,7 @@ final class OutgoingQueue {
       removed(oldest);
       some.add(oldest);
     }
-    memory.settle(bytes);
+    memory.setHeld(bytes);
     lastTaken = System.nanoTime();
     return new Batch(control, some, messages.isEmpty());
   }
@@ -258,7 +265,10 @@ final class OutgoingQueue {
     return isUrgent() || !messages.isEmpty() ? 0 : Long.MAX_VALUE;
   }
 
-  /** Whether the writer must not wait: at the stream's end, or for more than a few copies. */
+  /**
+   * Whether the writer must write without delay. Only a partial batch that consists solely of
+   * forwarded messages may wait.
+   */
   private boolean isUrgent() {
     return isBroken
         || isFinishing
@@ -272,12 +282,12 @@ final class OutgoingQueue {
     messages.clear();
     bytes = 0;
     copies = 0;
-    memory.settle(0);
+    memory.setHeld(0);
   }
 
-  /** Breaks the stream off and releases the shared memory. */
+  /** Aborts the stream and releases the queue's memory account. */
   synchronized void close() {
-    breakOff();
+    abort();
     memory.close();
   }
 

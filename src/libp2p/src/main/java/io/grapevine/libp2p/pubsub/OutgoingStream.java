@@ -28,10 +28,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The stream on which this peer writes to one connected peer. It is reopened with back-off when it
- * breaks, since a peer that reset it once would otherwise get nothing any more. One virtual thread
- * opens and writes; another one waits for the end of the stream, which an idle writer would not
- * notice.
+ * The stream on which this peer writes to one connected peer. It is reopened with backoff when it
+ * breaks, since a peer that reset it once would otherwise never receive another message. One
+ * virtual thread opens the stream and writes to it. A second thread waits for the stream to end,
+ * because an idle writer would not notice.
  */
 final class OutgoingStream {
 
@@ -48,14 +48,16 @@ final class OutgoingStream {
   private final Consumer<OutgoingStream> ended;
   private final OutgoingQueue queue;
 
-  /** A permit ends the pause before the next attempt. */
+  /** Releasing a permit cuts short the backoff before the next attempt. */
   private final Semaphore retries = new Semaphore(0);
 
   private final Thread writer;
   private volatile boolean closed;
   private volatile @Nullable Open current;
 
-  /** When the router last got an event about dropped messages; on the router's thread only. */
+  /**
+   * When dropped messages were last reported to the router. Accessed only on the router's thread.
+   */
   private long slowReportedAt;
 
   /** A stream, and its number in the queue. */
@@ -96,11 +98,11 @@ final class OutgoingStream {
     synchronized (this) {
       closed = true;
     }
-    queue.breakOff();
+    queue.abort();
     writer.interrupt();
   }
 
-  /** Ends the pause before the next attempt, because it may succeed now. */
+  /** Skips the current backoff, because the next attempt may succeed now. */
   void retryNow() {
     retries.release();
   }
@@ -109,17 +111,20 @@ final class OutgoingStream {
     queue.addControl(control);
   }
 
-  /** Queues a message; false if there is no stream now. */
+  /** Queues a message. Returns false if no stream is currently open. */
   boolean send(OutgoingMessage message) {
     return queue.addMessage(message);
   }
 
-  /** The peer has a message: a waiting copy of it is not sent. */
+  /** Removes a queued forwarded message because the peer already has it. */
   void withdraw(MessageId message) {
     queue.withdraw(message);
   }
 
-  /** Runs on the router's thread, which alone adds messages. */
+  /**
+   * Reports dropped messages. Runs on the router's thread, which is the only one that adds
+   * messages.
+   */
   private void dropped(int messages) {
     observer.count(GossipCounter.OUTGOING_QUEUE_FULL, "", messages);
     long now = System.nanoTime();
@@ -131,44 +136,51 @@ final class OutgoingStream {
 
   private void run() {
     QueueLimits limits = config.queues();
-    Duration pause = limits.reopenFirst();
+    Duration backoff = limits.reopenFirst();
     try {
       while (!closed && host.isConnected(peer)) {
-        // Not after the stream has ended: a permit may come before that is noticed.
+        // Clear the retry requests before opening the stream rather than after it ends, because a
+        // retry may be requested
+        // before the end is noticed.
         retries.drainPermits();
         long opened = System.nanoTime();
         boolean speaksPubSub = openAndWrite();
         if (!speaksPubSub) {
-          pause = limits.maxReopen();
+          backoff = limits.maxReopen();
         } else if (System.nanoTime() - opened > limits.maxReopen().toNanos()) {
-          pause = limits.reopenFirst();
+          backoff = limits.reopenFirst();
         }
-        boolean isRetry = !closed && retries.tryAcquire(jittered(pause), TimeUnit.NANOSECONDS);
-        pause =
+        boolean isRetry = !closed && retries.tryAcquire(jittered(backoff), TimeUnit.NANOSECONDS);
+        backoff =
             isRetry
                 ? limits.reopenFirst()
-                : Collections.min(List.of(pause.multipliedBy(2), limits.maxReopen()));
+                : Collections.min(List.of(backoff.multipliedBy(2), limits.maxReopen()));
       }
     } catch (InterruptedException e) {
-      LOG.trace("The writer for {} ends", peer.toShortString(), e);
+      LOG.trace("The writer for {} stopped", peer.toShortString(), e);
     } finally {
       queue.close();
       ended.accept(this);
     }
   }
 
-  /** Between half and all of the pause, so that peers that lost each other do not retry in step. */
-  private static long jittered(Duration pause) {
-    long nanos = pause.toNanos();
+  /**
+   * Returns between half and all of the backoff, so that peers that lost their connection do not
+   * retry in lockstep.
+   */
+  private static long jittered(Duration backoff) {
+    long nanos = backoff.toNanos();
     return nanos / 2 + ThreadLocalRandom.current().nextLong(nanos / 2 + 1);
   }
 
-  /** Opens the stream and writes until it ends; false if the peer does not speak pubsub. */
+  /**
+   * Opens the stream and writes until it ends. Returns false if the peer does not support pubsub.
+   */
   private boolean openAndWrite() throws InterruptedException {
     try {
       queue.reset();
       while (writeOneStream()) {
-        LOG.debug("The pubsub stream to {} moves to another connection", peer.toShortString());
+        LOG.debug("The pubsub stream to {} is moving to another connection", peer.toShortString());
       }
     } catch (DialException e) {
       LOG.debug("No pubsub stream to {}: {}", peer.toShortString(), e.getMessage());
@@ -183,7 +195,8 @@ final class OutgoingStream {
   private boolean writeOneStream() throws IOException, InterruptedException {
     boolean isFinished = false;
     try {
-      // Dialling is not the task of pubsub: it would reconnect a peer that was disconnected.
+      // Never dial from here, because that would reconnect a peer that was deliberately
+      // disconnected.
       Stream stream =
           host.openConnected(peer, ProtocolVersion.protocolIds(), config.queues().openWait());
       try {
@@ -193,7 +206,7 @@ final class OutgoingStream {
       }
     } finally {
       if (!isFinished) {
-        queue.breakOff();
+        queue.abort();
         post(() -> {}, new Event.OutgoingClosed(peer));
       }
     }
@@ -203,7 +216,7 @@ final class OutgoingStream {
   private boolean write(Stream stream) throws IOException, InterruptedException {
     ProtocolVersion version =
         ProtocolVersion.of(stream.protocol())
-            .orElseThrow(() -> new IOException("negotiated " + stream.protocol()));
+            .orElseThrow(() -> new IOException("unexpected protocol " + stream.protocol()));
     stream.writeTimeout(config.queues().writeWait());
     int number = queue.stream();
     current = new Open(stream, number);
@@ -211,15 +224,15 @@ final class OutgoingStream {
         Thread.ofVirtual()
             .name("pubsub-watcher-" + peer.toShortString())
             .start(() -> watch(stream, number));
-    // The queue opens on the router's thread, or something could precede the subscriptions.
+    // Open the queue on the router's thread, so that nothing is queued before the subscriptions.
     post(queue::accept, new Event.OutgoingOpened(peer, version));
     try {
       writeQueue(stream.output());
       if (!queue.takeFinished()) {
         return false;
       }
-      // The remote peer ends its direction when it has read everything. It must do so before it
-      // sees our next stream, for which it drops this one with all that is unread.
+      // Wait until the remote has read everything and closed its side. Otherwise it would discard
+      // this stream, along with any unread data, as soon as our next stream arrives.
       stream.closeWrite();
       watcher.join(FINISH_WAIT);
       return true;
@@ -232,7 +245,10 @@ final class OutgoingStream {
     }
   }
 
-  /** After {@link #close}, an event would be taken for one of the peer's next stream. */
+  /**
+   * Posts an event unless this stream is closed. A late event would be attributed to the peer's
+   * next stream.
+   */
   private synchronized void post(Runnable before, Event event) {
     if (!closed) {
       router.post(before, event);
@@ -259,7 +275,10 @@ final class OutgoingStream {
     }
   }
 
-  /** Waits for the end of the stream. The peer never sends on it: a byte ends it as well. */
+  /**
+   * Waits for the remote to close the stream. The remote should never send data on it, so any data
+   * also ends the stream.
+   */
   private void watch(Stream stream, int number) {
     try {
       IncomingStreams.awaitByte(stream, stream.input());
@@ -267,10 +286,13 @@ final class OutgoingStream {
     } catch (IOException e) {
       LOG.trace("The pubsub stream to {} broke", peer.toShortString(), e);
     }
-    queue.breakOff(number);
+    queue.abort(number);
   }
 
-  /** Moves to a new stream if the connection closes soon while another one to the peer stays. */
+  /**
+   * Moves to a new stream if the current connection is draining and the peer has another
+   * connection.
+   */
   void leaveDrainingConnection() {
     Open open = current;
     if (open != null

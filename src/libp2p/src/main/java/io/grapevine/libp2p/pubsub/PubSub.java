@@ -34,26 +34,30 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Publish and subscribe by GossipSub 1.0 to 1.2 over the streams of a host. Messages are signed,
- * and signatures are checked before anything else.
+ * Publish and subscribe using GossipSub 1.0 to 1.2 over a host's streams. Messages are signed, and
+ * signatures are checked before anything else.
  *
- * <p>Gossip is best effort: nothing is acknowledged, order is not kept, and a slow peer loses
- * messages. Each accepted message is delivered once. <em>Own messages are not delivered here.</em>
+ * <p>Gossip is best effort: nothing is acknowledged, ordering is not guaranteed, and a slow peer
+ * loses messages. Each accepted message is delivered once. <em>A peer does not receive its own
+ * messages.</em>
  *
- * <p>A message of the last second is also sent to new subscribers ({@code GossipTimes.ownReplay}).
- * This closes the gap between connecting and knowing each other's topics. These late recipients are
- * not in the number that {@link #publish} returns.
+ * <p>A message published within the last second is also sent to new subscribers ({@code
+ * GossipTimes.ownReplay}). This closes the gap between connecting and exchanging subscriptions.
+ * These late recipients are not included in the count that {@link #publish} returns.
  *
- * <p>Thread-safe. Calls wait for the router's thread, at most {@code QueueLimits.callWait}, and
- * then fail with an {@link IllegalStateException}. They must not be made from a {@link
+ * <p>Thread-safe. Calls wait for the router's thread, and throw an {@link IllegalStateException} if
+ * it does not respond within {@code QueueLimits.callWait}. They must not be made from a {@link
  * PubSubObserver}.
  */
 public final class PubSub implements GossipService {
 
-  /** One stream is read; a second one may come before the first is known to be dead. */
+  /**
+   * Only one stream per peer is read, but a replacement may arrive before the old stream is known
+   * to be dead.
+   */
   private static final int INBOUND_STREAMS_PER_PEER = 2;
 
-  /** A host that has to close connections does not wait longer for a busy router. */
+  /** How long connection trimming waits for a busy router to list its mesh peers. */
   private static final long MESH_WAIT_MILLIS = 100;
 
   private final Host host;
@@ -63,7 +67,8 @@ public final class PubSub implements GossipService {
   private final RouterLoop router;
 
   /**
-   * Changed under the lock of this object, so that the router gets the events of a peer in order.
+   * Modified only under this object's lock, so that the router receives each peer's events in
+   * order.
    */
   private final Map<PeerId, OutgoingStream> outgoing = new ConcurrentHashMap<>();
 
@@ -89,8 +94,8 @@ public final class PubSub implements GossipService {
   }
 
   /**
-   * Starts pubsub on a host, which may be started before or after. Peers of the host take part as
-   * soon as they are connected.
+   * Starts pubsub on a host, which need not have been started yet. Peers participate as soon as
+   * they connect to the host.
    */
   public static PubSub start(Host host, GossipConfig config, PubSubObserver observer) {
     PubSub pubSub = new PubSub(host, config, observer);
@@ -123,7 +128,8 @@ public final class PubSub implements GossipService {
   public int publish(String topic, byte[] message) {
     requireTopic(topic);
     CompletableFuture<Integer> recipients;
-    // Locked until the message is posted, so that sequence numbers leave in order.
+    // Hold the lock until the message is posted, so that messages are sent in sequence number
+    // order.
     synchronized (signer) {
       GossipMessage signed = signer.sign(seqnos.next(), topic, message);
       int bytes = RpcEncoder.rpcBytes(signed);
@@ -138,18 +144,18 @@ public final class PubSub implements GossipService {
 
   @Override
   public Set<PeerId> subscribers(String topic) {
-    return await(router.ask(core -> core.subscribers(topic)));
+    return await(router.query(core -> core.subscribers(topic)));
   }
 
   /** Peers in the mesh of the topic; empty if this peer has not subscribed. */
   public Set<PeerId> mesh(String topic) {
-    return await(router.ask(core -> core.mesh(topic)));
+    return await(router.query(core -> core.mesh(topic)));
   }
 
   @Override
   public List<TopicSnapshot> topics() {
     return await(
-        router.ask(
+        router.query(
             core ->
                 core.topics().stream()
                     .map(
@@ -158,7 +164,7 @@ public final class PubSub implements GossipService {
                     .toList()));
   }
 
-  /** Ends all streams; the host stays as it is. Further calls fail. */
+  /** Closes all pubsub streams but leaves the host running. Later calls fail. */
   @Override
   public void close() {
     synchronized (this) {
@@ -180,8 +186,8 @@ public final class PubSub implements GossipService {
             .limit(1)
             .anyMatch(ConnectionSnapshot::outbound);
     router.post(new Event.PeerConnected(peer, outbound));
-    // Peers that meet often dial each other, and a heartbeat moves the stream off the surplus
-    // connection.
+    // New peers often dial each other simultaneously. Keep heartbeats on schedule, because the
+    // heartbeat callback moves the stream off the redundant connection.
     router.keepAwake();
     OutgoingStream stream =
         new OutgoingStream(peer, host, router, config, observer, this::removePeer);
@@ -189,7 +195,7 @@ public final class PubSub implements GossipService {
     stream.start();
   }
 
-  /** A peer that has connected again meanwhile gets a new stream. */
+  /** Removes a peer's stream, and opens a new one if the peer has reconnected in the meantime. */
   private synchronized void removePeer(OutgoingStream stream) {
     if (outgoing.remove(stream.peer(), stream)) {
       stream.close();
@@ -209,7 +215,7 @@ public final class PubSub implements GossipService {
       return Set.of();
     }
     return router
-        .ask(
+        .query(
             core ->
                 core.topics().stream()
                     .flatMap(topic -> core.mesh(topic).stream())
@@ -229,7 +235,8 @@ public final class PubSub implements GossipService {
   }
 
   /**
-   * Carries out an effect on the router's thread; returns to how many peers it queued a message.
+   * Executes an effect on the router's thread. Returns the number of peers for which a message was
+   * queued.
    */
   private int carryOut(Effect effect) {
     switch (effect) {
@@ -290,7 +297,7 @@ public final class PubSub implements GossipService {
     int bytes = topic.getBytes(StandardCharsets.UTF_8).length;
     if (bytes == 0 || bytes > config.rpc().maxTopicBytes()) {
       throw new IllegalArgumentException(
-          "a topic has 1 to " + config.rpc().maxTopicBytes() + " bytes, not " + bytes);
+          "a topic must have 1 to " + config.rpc().maxTopicBytes() + " bytes, not " + bytes);
     }
   }
 
@@ -300,7 +307,9 @@ public final class PubSub implements GossipService {
       addPeer(peer);
     }
 
-    /** A peer that did not speak pubsub at first may do so now. */
+    /**
+     * Retries the stream, because a peer that did not support pubsub at first may support it now.
+     */
     @Override
     public void peerIdentified(PeerId peer, Set<String> protocols) {
       if (ProtocolVersion.protocolIds().stream().anyMatch(protocols::contains)) {
@@ -308,7 +317,10 @@ public final class PubSub implements GossipService {
       }
     }
 
-    /** The event can be late, and the peer connected again: then its stream is reopened. */
+    /**
+     * Ignores a late event if the peer has already reconnected, in which case its stream reopens by
+     * itself.
+     */
     @Override
     public void peerDisconnected(PeerId peer) {
       if (!host.isConnected(peer)) {

@@ -3,18 +3,18 @@ package io.grapevine.libp2p.pubsub;
 import io.grapevine.libp2p.gossip.GossipCounter;
 
 /**
- * Counts what pubsub does. Called on several threads of pubsub: must be quick and thread-safe, must
- * not throw, and must not call back into pubsub. A topic is one that this peer has subscribed to or
- * published on, or empty; it is never a text that a remote peer chose.
+ * Receives pubsub events for metrics. It is called from several threads, so it must be fast and
+ * thread-safe, must not throw, and must not call back into pubsub. A topic is either empty or one
+ * that this peer has subscribed or published to, never a string chosen by a remote peer.
  */
 public interface PubSubObserver {
 
-  /** Counts nothing. */
+  /** An observer that ignores all events. */
   PubSubObserver NOOP = new PubSubObserver() {};
 
-  /** Something happened this many times. */
+  /** Increments a counter by {@code times}. */
   default void count(GossipCounter counter, String topic, int times) {}
 
-  /** The mesh of a topic has another size; 0 also after unsubscribing. */
+  /** Reports the new size of a topic's mesh, which is 0 after unsubscribing. */
   default void meshSize(String topic, int size) {}
 }

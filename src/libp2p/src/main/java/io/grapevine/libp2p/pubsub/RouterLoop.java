@@ -21,18 +21,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The thread that owns the router, and its mailbox. RPCs of remote peers wait outside while the
- * mailbox is full, by number and by bytes. Local events are always accepted, since the cause of
- * each is limited: a validation, a stream, or a waiting caller.
+ * The event loop that owns the router. Posting a remote peer's RPC blocks while the mailbox is at
+ * its count or byte limit. Local events are always accepted, because their sources are already
+ * bounded: validations, streams and waiting callers.
  */
 final class RouterLoop {
 
   private static final Logger LOG = LoggerFactory.getLogger(RouterLoop.class);
 
-  /** An idle peer delays a heartbeat by this time if the router has no need of it. */
+  /** How long an idle peer may defer a heartbeat while the router has no work for it. */
   private static final Duration SETTLED_DELAY = Duration.ofSeconds(9);
 
-  /** Heartbeats are punctual for this time after {@link #keepAwake}. */
+  /** How long heartbeats stay on schedule after {@link #keepAwake}. */
   private static final Duration AWAKE_TIME = Duration.ofMinutes(1);
 
   private final GossipRouter router;
@@ -42,15 +42,15 @@ final class RouterLoop {
   private final Runnable heartbeat;
   private final BlockingQueue<Runnable> mailbox = new LinkedBlockingQueue<>();
 
-  // Fair, or one busy peer could keep the others out.
-  private final Semaphore room;
+  // The semaphores are fair, so that one busy peer cannot starve the others.
+  private final Semaphore slots;
   private final Semaphore bytes;
   private final Thread thread;
   private Instant awakeUntil = Instant.MIN;
 
   /**
-   * @param effects a function that carries out an effect on the router's thread; returns to how
-   *     many peers a message was queued, and 0 for every other effect
+   * @param effects a function that carries out an effect on the router's thread; returns the number
+   *     of peers for which a message was queued, and 0 for every other effect
    * @param heartbeat a callback that runs on the router's thread after each heartbeat
    */
   RouterLoop(
@@ -65,7 +65,7 @@ final class RouterLoop {
     this.callWait = limits.callWait();
     this.effects = effects;
     this.heartbeat = heartbeat;
-    this.room = new Semaphore(limits.maxMailboxRpcs(), true);
+    this.slots = new Semaphore(limits.maxMailboxRpcs(), true);
     this.bytes = new Semaphore(limits.maxMailboxBytes(), true);
     this.thread = Thread.ofVirtual().name("pubsub-router-" + name).unstarted(this::run);
   }
@@ -78,7 +78,10 @@ final class RouterLoop {
     thread.interrupt();
   }
 
-  /** Keeps heartbeats punctual for a while, for work of theirs that the router does not know. */
+  /**
+   * Keeps heartbeats on schedule for a while, because the heartbeat callback has work that the
+   * router does not know about.
+   */
   void keepAwake() {
     mailbox.add(() -> awakeUntil = clock.instant().plus(AWAKE_TIME));
   }
@@ -97,31 +100,36 @@ final class RouterLoop {
         });
   }
 
-  /** Posts an event from a remote peer; waits for room, and returns false if there is none. */
+  /**
+   * Posts an event from a remote peer, blocking while the mailbox is full. Returns false on
+   * timeout.
+   */
   boolean postReceived(Event event, int size) throws InterruptedException {
     if (!bytes.tryAcquire(size, callWait.toNanos(), TimeUnit.NANOSECONDS)) {
       return false;
     }
-    if (!room.tryAcquire(callWait.toNanos(), TimeUnit.NANOSECONDS)) {
+    if (!slots.tryAcquire(callWait.toNanos(), TimeUnit.NANOSECONDS)) {
       bytes.release(size);
       return false;
     }
     mailbox.add(
         () -> {
-          room.release();
+          slots.release();
           bytes.release(size);
           handle(event);
         });
     return true;
   }
 
-  /** Posts a local event; the future holds to how many peers its messages were queued. */
+  /**
+   * Posts a local event. The future yields the number of peers for which its messages were queued.
+   */
   CompletableFuture<Integer> submit(Event event) {
-    return ask(core -> handle(event));
+    return query(core -> handle(event));
   }
 
-  /** Reads from the router on its thread. */
-  <T> CompletableFuture<T> ask(Function<GossipRouter, T> question) {
+  /** Runs a query on the router's thread. */
+  <T> CompletableFuture<T> query(Function<GossipRouter, T> question) {
     return CompletableFuture.supplyAsync(() -> question.apply(router), mailbox::add);
   }
 
@@ -130,7 +138,7 @@ final class RouterLoop {
     List<Runnable> batch = new ArrayList<>();
     try {
       while (true) {
-        long delay = mayRest() ? SETTLED_DELAY.toNanos() : 0;
+        long delay = mayDeferHeartbeat() ? SETTLED_DELAY.toNanos() : 0;
         Runnable first = mailbox.poll(timeLeft() + delay, TimeUnit.NANOSECONDS);
         if (timeLeft() <= 0) {
           runSafely(() -> handle(new Event.DeadlineReached()));
@@ -144,13 +152,13 @@ final class RouterLoop {
         }
       }
     } catch (InterruptedException e) {
-      LOG.trace("The router's thread ends", e);
+      LOG.trace("The router's thread stopped", e);
     }
-    // Callers that still wait get an answer.
+    // Run the remaining tasks, so that waiting callers get their results.
     mailbox.forEach(RouterLoop::runSafely);
   }
 
-  private boolean mayRest() {
+  private boolean mayDeferHeartbeat() {
     return mailbox.isEmpty() && clock.instant().isAfter(awakeUntil) && router.isSettled();
   }
 
@@ -159,7 +167,7 @@ final class RouterLoop {
     return clock.instant().until(router.nextDeadline().orElseThrow(), ChronoUnit.NANOS);
   }
 
-  /** A broken invariant must not end the router: it is logged, and the next event is handled. */
+  /** Runs a task and logs any exception, so that a bug cannot stop the router's thread. */
   private static void runSafely(Runnable task) {
     try {
       task.run();

@@ -5,9 +5,9 @@ import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 
 /**
- * Sequence numbers of own messages: the wall clock's nanoseconds, or one more than the last number
- * if that is larger. They grow across restarts, since some peers drop smaller numbers. Not
- * thread-safe.
+ * Generates sequence numbers for published messages: the wall-clock time in nanoseconds, or the
+ * previous number plus one if that is larger. They must increase across restarts, because some
+ * peers drop messages with lower numbers. Not thread-safe.
  */
 final class SequenceNumbers {
 

@@ -4,10 +4,10 @@ import io.grapevine.libp2p.peer.PeerId;
 import java.util.Set;
 
 /**
- * A topic that this peer has subscribed to, at one moment.
+ * A snapshot of a topic that this peer has subscribed to.
  *
  * @param mesh the peers with which its messages are exchanged in full
- * @param subscribers the connected peers that have subscribed and can be sent to
+ * @param subscribers the connected subscribers to which messages can be sent
  */
 public record TopicSnapshot(String topic, Set<PeerId> mesh, Set<PeerId> subscribers) {
 

@@ -21,19 +21,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A few threads that check signatures, call the topics' readers, and deliver what is accepted.
+ * A few threads that check signatures, call the topics' readers, and deliver the accepted messages.
  * Their queue needs no limit: the router limits the number of validations.
  */
 final class ValidationPool {
 
   private static final Logger LOG = LoggerFactory.getLogger(ValidationPool.class);
 
-  /** From this size on, a needless copy of a message costs more than a pause. */
+  /** Minimum size of a message for which avoiding duplicates is worth a short forwarding delay. */
   private static final int LARGE_BYTES = 8 << 10;
 
   /**
-   * A large message is forwarded a moment later. Mesh members that got it from its author, too,
-   * have sent IDONTWANT by then, and get no second copy. The delivery does not wait.
+   * Delays the forwarding of large messages. Mesh members that also received the message from its
+   * author will have sent IDONTWANT by then, and are spared a duplicate. Local delivery is not
+   * delayed.
    */
   private static final Executor LATER =
       CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS);
@@ -45,10 +46,11 @@ final class ValidationPool {
   private final PubSubObserver observer;
 
   /**
-   * @param isMember a test of whether an author is a member. Messages of other authors are ignored.
-   *     Their sender gets no penalty, since it may not know of a removal yet
-   * @param results a callback that gets an {@link Event.MessageValidated} for every message in any
-   *     case
+   * @param isMember tests whether an author is a network member. Messages from non-members are
+   *     ignored. The forwarding peer is not penalised, because it may not know yet that the author
+   *     was removed
+   * @param results a callback that receives an {@link Event.MessageValidated} for every message,
+   *     whatever the result
    */
   ValidationPool(
       int threads,
@@ -74,7 +76,7 @@ final class ValidationPool {
     threads.shutdownNow();
   }
 
-  /** Adds a topic; false if it exists. */
+  /** Adds a topic. Returns false if it is already registered. */
   boolean add(String topic, TopicReader reader) {
     return subscriptions.putIfAbsent(topic, reader) == null;
   }
@@ -104,7 +106,7 @@ final class ValidationPool {
     } catch (RuntimeException e) {
       callbackFailed("reader", message.topic(), e);
     }
-    // The router comes first, so that forwarding does not wait for the delivery.
+    // Notify the router first, so that forwarding does not wait for the local delivery.
     Event validated = new Event.MessageValidated(message, validity);
     if (validity == Validity.VALID && message.size() >= LARGE_BYTES) {
       LATER.execute(() -> results.accept(validated));

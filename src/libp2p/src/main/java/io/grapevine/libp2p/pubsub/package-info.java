@@ -1,6 +1,6 @@
 /**
- * GossipSub on the streams of a host. {@link io.grapevine.libp2p.pubsub.PubSub} is the API:
- * subscribe with a reader, publish, and learn to how many peers a message was queued.
+ * GossipSub on the streams of a host. {@link io.grapevine.libp2p.pubsub.PubSub} is the API: it
+ * subscribes to topics and publishes messages.
  *
  * <p>A message passes through these threads:
  *
@@ -10,7 +10,7 @@
  *       libp2p.gossip}
  *   <li>{@link io.grapevine.libp2p.pubsub.ValidationPool}: a few threads validate and deliver it
  *   <li>{@link io.grapevine.libp2p.pubsub.OutgoingStream}: one writer per peer forwards it from a
- *       limited queue
+ *       bounded queue
  * </ol>
  */
 @NullMarked

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Which peers and addresses may be connected, in both directions. Denials win over allowances, and
- * an empty list of allowances allows everything. Peer and address have to be allowed both.
+ * Controls which peers and addresses may connect or be dialled. Deny rules take precedence, and an
+ * empty allow list allows everything. Both the peer and its address must be allowed.
  *
  * @param allowedPeers the only peers that are allowed, or empty to allow all
  * @param deniedPeers the peers that are never allowed
@@ -29,19 +29,17 @@ public record AccessList(
     deniedNetworks = List.copyOf(deniedNetworks);
   }
 
-  /** Whether the peer is allowed. */
   public boolean allows(PeerId peer) {
     return !deniedPeers.contains(peer) && (allowedPeers.isEmpty() || allowedPeers.contains(peer));
   }
 
-  /** Whether the address is allowed. */
   public boolean allows(InetAddress address) {
     return !isIn(deniedNetworks, address)
         && (allowedNetworks.isEmpty() || isIn(allowedNetworks, address));
   }
 
-  /** Whether any rule is about addresses. */
-  public boolean judgesAddresses() {
+  /** Whether the list has any allow or deny rules for addresses. */
+  public boolean hasAddressRules() {
     return !allowedNetworks.isEmpty() || !deniedNetworks.isEmpty();
   }
 

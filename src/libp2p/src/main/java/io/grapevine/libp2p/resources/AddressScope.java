@@ -10,25 +10,28 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Decides which addresses in the signed record of a stranger this peer would dial. A stranger can
- * sign a record with any address in it, so that this peer would probe hosts that the stranger
- * cannot reach. Hence only literal addresses with a TCP port are admitted: public ones everywhere,
- * private ones unless this peer announces public addresses only, and loopback ones if it announces
- * loopback addresses only.
+ * Decides which addresses from an untrusted peer's signed record may be dialled. A peer can put any
+ * address in its record, and could thus make this peer probe hosts that the attacker cannot reach
+ * directly (SSRF). Therefore only literal IP addresses with a TCP port are admitted. Public
+ * addresses are always admitted, private ones unless this peer announces only public addresses, and
+ * loopback ones only if this peer announces nothing but loopback addresses.
  */
 public final class AddressScope {
-  /** Most IPv4 addresses of one peer that are admitted; half as many of IPv6 and of relays. */
+  /**
+   * Maximum number of IPv4 addresses admitted per peer. IPv6 and relay addresses are each limited
+   * to half of this.
+   */
   public static final int MAX_ADDRESSES = 4;
 
   private static final List<NetworkRange> LOOPBACK = ranges("127.0.0.0/8", "::1/128");
 
-  /** RFC 1918, RFC 6598, RFC 4193. */
+  /** The private address ranges (RFC 1918, RFC 6598 and RFC 4193). */
   private static final List<NetworkRange> PRIVATE =
       ranges("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "fc00::/7");
 
   /**
-   * Unspecified, link-local, multicast and reserved addresses (RFC 6890), and IPv6 outside of
-   * 2000::/3, which is all that is assigned (RFC 4291).
+   * Unspecified, link-local, multicast and reserved addresses (RFC 6890), and IPv6 addresses
+   * outside 2000::/3, the only range assigned for global unicast (RFC 4291).
    */
   private static final List<NetworkRange> SPECIAL =
       ranges("0.0.0.0/8", "169.254.0.0/16", "224.0.0.0/3", "::/3", "4000::/2", "8000::/1");
@@ -91,7 +94,7 @@ public final class AddressScope {
     return all.stream().filter(wanted).map(Multiaddr::withoutPeer).distinct().limit(most);
   }
 
-  /** Whether an address is one of the internet. */
+  /** Whether the address is publicly routable. */
   public static boolean isPublic(InetAddress ip) {
     return !isIn(LOOPBACK, ip) && !isIn(PRIVATE, ip) && !isIn(SPECIAL, ip);
   }

@@ -1,11 +1,11 @@
 package io.grapevine.libp2p.resources;
 
 /**
- * Counts the bytes that one connection or queue holds. The lock of its owner guards it. The
- * counters that all accounts share change only in steps of {@value #STEP_BYTES} bytes.
+ * Tracks the bytes that one connection or queue holds. It is guarded by its owner's lock. The
+ * counters that all accounts share are updated only in steps of {@value #STEP_BYTES} bytes.
  */
 public final class ByteAccount implements AutoCloseable {
-  /** What one account may hold uncounted. */
+  /** Accounting granularity in bytes. Smaller amounts are not charged to the shared budget. */
   public static final int STEP_BYTES = 8192;
 
   private final ByteBudget.PeerBytes peer;
@@ -16,8 +16,8 @@ public final class ByteAccount implements AutoCloseable {
     this.peer = peer;
   }
 
-  /** Records how many bytes the owner holds now, whether there is room for them or not. */
-  public void settle(long held) {
+  /** Records how many bytes the owner currently holds, even if that exceeds the budget. */
+  public void setHeld(long held) {
     long steps = held - held % STEP_BYTES;
     if (steps != counted && !closed) {
       peer.add(steps - counted);
@@ -25,21 +25,21 @@ public final class ByteAccount implements AutoCloseable {
     }
   }
 
-  /** Whether the owner may hold {@code held} bytes; always true for bytes that it holds already. */
+  /** Whether the owner may hold {@code held} bytes; always true for bytes that it already holds. */
   public boolean allows(long held) {
-    return held - counted < STEP_BYTES || held - counted <= peer.room();
+    return held - counted < STEP_BYTES || held - counted <= peer.remaining();
   }
 
-  /** Whether the peer has more than half of what it may have, and should be slowed down. */
-  public boolean pressed() {
-    return peer.pressed();
+  /** Whether the peer uses more than half of its allowance and should be slowed down. */
+  public boolean isUnderPressure() {
+    return peer.isUnderPressure();
   }
 
-  /** Gives everything back. */
+  /** Releases all bytes charged to this account. */
   @Override
   public void close() {
     if (!closed) {
-      settle(0);
+      setHeld(0);
       closed = true;
       peer.leave();
     }

@@ -8,11 +8,11 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Bytes shared out among peers by {@link FairShare}. Each connection, or queue, has a {@link
- * ByteAccount}; the accounts of one peer add up.
+ * A memory budget that is divided among peers by {@link FairShare}. Each connection or queue has a
+ * {@link ByteAccount}, and all accounts of a peer count towards that peer's share.
  */
 public final class ByteBudget {
-  /** Eighths of the budget above which the largest holder has to release memory. */
+  /** Usage, in eighths of the budget, above which the largest holder must release memory. */
   private static final int CRITICAL_EIGHTHS = 7;
 
   private final long max;
@@ -20,12 +20,12 @@ public final class ByteBudget {
   private final AtomicLong used = new AtomicLong();
   private final ConcurrentMap<PeerId, PeerBytes> peers = new ConcurrentHashMap<>();
 
-  /** What the accounts of one peer hold. */
+  /** The combined usage of one peer's accounts. */
   final class PeerBytes {
     private final PeerId peer;
     private final AtomicLong held = new AtomicLong();
 
-    /** Changed only while the map holds its bin. */
+    /** Number of open accounts. Modified only inside the map's atomic compute methods. */
     private int accounts;
 
     private PeerBytes(PeerId peer) {
@@ -37,12 +37,12 @@ public final class ByteBudget {
       used.addAndGet(bytes);
     }
 
-    long room() {
-      return FairShare.room(held.get(), maxPeer, max - used.get());
+    long remaining() {
+      return FairShare.remaining(held.get(), maxPeer, max - used.get());
     }
 
-    boolean pressed() {
-      return FairShare.pressed(held.get(), maxPeer, max - used.get());
+    boolean isUnderPressure() {
+      return FairShare.isUnderPressure(held.get(), maxPeer, max - used.get());
     }
 
     void leave() {
@@ -52,7 +52,7 @@ public final class ByteBudget {
   }
 
   /**
-   * A budget without holders.
+   * Creates an unused budget.
    *
    * @param max the limit in bytes for all peers together
    * @param maxPeer the limit in bytes for one peer
@@ -62,7 +62,7 @@ public final class ByteBudget {
     this.maxPeer = maxPeer;
   }
 
-  /** A new account of the peer; to be closed. */
+  /** Opens an account for the peer. The caller must close it. */
   public ByteAccount open(PeerId peer) {
     PeerBytes bytes =
         peers.compute(
@@ -75,7 +75,10 @@ public final class ByteBudget {
     return new ByteAccount(bytes);
   }
 
-  /** The peer that holds the most; empty unless the budget is nearly used up. */
+  /**
+   * Returns the peer that uses the most memory if the budget is nearly exhausted, and empty
+   * otherwise.
+   */
   public Optional<PeerId> largestHolderIfCritical() {
     if (used.get() <= max / 8 * CRITICAL_EIGHTHS) {
       return Optional.empty();
@@ -85,7 +88,10 @@ public final class ByteBudget {
         .map(bytes -> bytes.peer);
   }
 
-  /** Bytes that all accounts hold, in steps of {@value ByteAccount#STEP_BYTES} per account. */
+  /**
+   * Returns the total bytes in use, with each account rounded down to a multiple of {@value
+   * ByteAccount#STEP_BYTES}.
+   */
   public long used() {
     return used.get();
   }

@@ -1,28 +1,28 @@
 package io.grapevine.libp2p.resources;
 
 /**
- * Shares a limited resource: one holder may have no more than a fixed maximum, and no more than
- * what is still free. So a single holder gets up to half of all, and <i>n</i> greedy ones get one
- * part each of <i>n</i> + 1, and one part stays free for the next holder. (Known from switches with
- * shared buffers as dynamic thresholds: Choudhury and Hahne, IEEE/ACM Transactions on Networking
- * 6(2), 1998.)
+ * Divides a limited resource using dynamic thresholds, as in shared-buffer switches (Choudhury and
+ * Hahne, IEEE/ACM Transactions on Networking 6(2), 1998). A holder may use no more than a fixed
+ * maximum, and no more than the amount that is still free. A single holder thus gets at most half
+ * of the resource. With <i>n</i> greedy holders, each gets 1/(<i>n</i> + 1), and the same amount
+ * stays free for a newcomer.
  */
 final class FairShare {
   private FairShare() {}
 
   /**
-   * How much more a holder may have.
+   * Returns how much more a holder may acquire.
    *
    * @param held the amount that the holder already has
    * @param maxHolder the most that one holder may have
-   * @param free the amount that no holder has
+   * @param free the amount that is unused
    */
-  static long room(long held, long maxHolder, long free) {
+  static long remaining(long held, long maxHolder, long free) {
     return Math.max(0, Math.min(maxHolder, free) - held);
   }
 
-  /** Whether a holder has more than half of what it may have, so that it should slow down. */
-  static boolean pressed(long held, long maxHolder, long free) {
+  /** Whether a holder uses more than half of its allowance and should slow down. */
+  static boolean isUnderPressure(long held, long maxHolder, long free) {
     return 2 * held > Math.min(maxHolder, free);
   }
 }

@@ -3,8 +3,8 @@ package io.grapevine.libp2p.resources;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A limit was reached. Floods cause many of these exceptions, so they have no stack trace, and the
- * message is made on demand.
+ * Thrown when a resource limit is reached. A flood causes many of these exceptions, so they have no
+ * stack trace and their message is built lazily.
  */
 public final class LimitReached extends Exception {
   private final transient Limit limit;
@@ -18,7 +18,7 @@ public final class LimitReached extends Exception {
     this.scope = scope;
   }
 
-  /** Which limit it was. */
+  /** Returns the limit that was reached. */
   public Limit limit() {
     return limit;
   }

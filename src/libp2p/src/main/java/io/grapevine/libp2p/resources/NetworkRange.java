@@ -11,7 +11,7 @@ import java.util.Arrays;
  * A range of IP addresses that share a prefix (RFC 4632, RFC 4291), such as 10.0.0.0/8 or fd00::/8.
  * IPv4 addresses inside IPv6 ones (::ffff:0:0/96) count as IPv4.
  *
- * @param first the first address of the range; bits behind the prefix are dropped
+ * @param first the first address of the range; host bits are cleared
  * @param bits the length of the prefix
  */
 public record NetworkRange(InetAddress first, int bits) {
@@ -21,11 +21,11 @@ public record NetworkRange(InetAddress first, int bits) {
     try {
       first = InetAddress.getByAddress(masked(first.getAddress(), bits));
     } catch (UnknownHostException e) {
-      throw new IllegalStateException("neither 4 nor 16 bytes", e);
+      throw new IllegalStateException("an IP address must have 4 or 16 bytes", e);
     }
   }
 
-  /** Reads a range that is a constant of the program. */
+  /** Parses a hard-coded range, and throws an unchecked exception if it is invalid. */
   public static NetworkRange of(String text) {
     try {
       return parse(text);
@@ -35,9 +35,9 @@ public record NetworkRange(InetAddress first, int bits) {
   }
 
   /**
-   * Reads an address with or without the length of a prefix.
+   * Parses an IP address or a range in CIDR notation.
    *
-   * @throws MalformedException if it is neither, or has bits behind its prefix
+   * @throws MalformedException if the string is invalid, or has host bits set
    */
   public static NetworkRange parse(String text) throws MalformedException {
     int slash = text.indexOf('/');
@@ -51,19 +51,19 @@ public record NetworkRange(InetAddress first, int bits) {
       bits -= MAPPED_BITS;
     }
     if (bits < 0 || bits > bytes.length * 8) {
-      throw new MalformedException("the length of a prefix does not fit: " + text);
+      throw new MalformedException("the prefix length is out of range: " + text);
     }
     NetworkRange range = new NetworkRange(ip, bits);
     if (!range.first.equals(ip)) {
       throw new MalformedException(
-          "%s has bits behind its prefix; the range that holds it is %s".formatted(text, range));
+          "%s has host bits set; the enclosing range is %s".formatted(text, range));
     }
     return range;
   }
 
   private static int prefix(String text) throws MalformedException {
     if (!text.matches("[0-9]{1,3}")) {
-      throw new MalformedException("the length of a prefix is not a number: " + text);
+      throw new MalformedException("the prefix length is not a number: " + text);
     }
     return Integer.parseInt(text);
   }
@@ -77,12 +77,12 @@ public record NetworkRange(InetAddress first, int bits) {
     return result;
   }
 
-  /** Whether the address lies in the range. */
+  /** Whether the address is in this range. */
   public boolean contains(InetAddress address) {
     return Arrays.equals(masked(address.getAddress(), bits), first.getAddress());
   }
 
-  /** First address and length of the prefix. */
+  /** Returns the range in CIDR notation. */
   @Override
   public String toString() {
     return first.getHostAddress() + "/" + bits;

@@ -2,7 +2,10 @@ package io.grapevine.libp2p.resources;
 
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** A reserved connection, handshake, dial or stream. Closing it releases it once. */
+/**
+ * A reservation for a connection, handshake, dial or stream. Closing it releases the reservation,
+ * and is idempotent.
+ */
 public final class Permit implements AutoCloseable {
   private final AtomicBoolean closed = new AtomicBoolean();
   private final Runnable giveBack;

@@ -3,31 +3,31 @@ package io.grapevine.libp2p.resources;
 /**
  * The limits of a host.
  *
- * @param streams the limits of streams over all connections; each connection has limits of its own
- *     in {@code YamuxConfig}
+ * @param streams the stream limits across all connections; each connection has limits of its own in
+ *     {@code YamuxConfig}
  */
 public record ResourceLimits(Connections connections, Streams streams, Memory memory) {
-  /** The figures given below, for the heap of this process. */
+  /** The default limits, with memory scaled to this JVM's maximum heap. */
   public static final ResourceLimits DEFAULT =
       new ResourceLimits(
           Connections.DEFAULT, Streams.DEFAULT, Memory.ofHeap(Runtime.getRuntime().maxMemory()));
 
   /**
-   * How many connections; all positive.
+   * Connection limits, which must all be positive. Defaults are given in parentheses.
    *
    * @param total the maximum number of connections in both directions together (512)
    * @param inbound the maximum number of connections dialled by others (448), below the total so
    *     that this host can still dial
    * @param outbound the maximum number of connections dialled by this host (512)
-   * @param perPeer the maximum number of connections with one peer (8); more than one is normal for
-   *     a moment when both dial
+   * @param perPeer the maximum number of connections with one peer (8); there is briefly more than
+   *     one if both sides dial at the same time
    * @param perSource the maximum number of inbound connections from one {@link SourceAddress} (256)
    * @param handshakes the maximum number of inbound connections whose handshake is not finished
    *     (256)
    * @param handshakesPerSource the maximum number of unfinished inbound handshakes from one {@link
-   *     SourceAddress} (64), and never more than are free
+   *     SourceAddress} (64), further capped by the number of free handshake slots
    * @param dials the maximum number of concurrent dials (64)
-   * @param waitingDials the maximum number of dials that wait for others to end (448)
+   * @param waitingDials the maximum number of queued dials (448)
    */
   public record Connections(
       int total,
@@ -39,10 +39,10 @@ public record ResourceLimits(Connections connections, Streams streams, Memory me
       int handshakesPerSource,
       int dials,
       int waitingDials) {
-    /** The figures given above. */
+    /** The default limits, for 512 connections in total. */
     public static final Connections DEFAULT = of(512);
 
-    /** The figures given above for another total. */
+    /** Returns the default limits, scaled to the given total number of connections. */
     public static Connections of(int total) {
       return new Connections(
           total,
@@ -58,7 +58,7 @@ public record ResourceLimits(Connections connections, Streams streams, Memory me
   }
 
   /**
-   * How many streams; all positive.
+   * Stream limits, which must all be positive. Defaults are given in parentheses.
    *
    * @param inbound the maximum number of streams opened by others (16384)
    * @param outbound the maximum number of streams opened by this host (16384)
@@ -69,25 +69,25 @@ public record ResourceLimits(Connections connections, Streams streams, Memory me
    */
   public record Streams(
       int inbound, int outbound, int inboundPerPeer, int outboundPerPeer, int perProtocol) {
-    /** The figures given above. */
+    /** The default stream limits. */
     public static final Streams DEFAULT = new Streams(16_384, 16_384, 1024, 1024, 8192);
   }
 
   /**
-   * How many bytes; all positive.
+   * Memory limits in bytes, which must all be positive. Defaults are given in parentheses.
    *
-   * @param buffered the maximum number of bytes for streams of all connections, received and unread
-   *     or written and unsent (an eighth of the heap, between 16 MiB and 1 GiB)
-   * @param bufferedPerPeer the maximum number of buffered bytes for one peer (32 MiB), and never
-   *     more than are free
-   * @param gossip the maximum number of bytes in messages that wait to be sent to subscribers,
-   *     counted for each, and RPCs that are being received (a sixteenth of the heap, between 8 MiB
-   *     and 512 MiB)
+   * @param buffered the maximum number of unread and unsent bytes buffered for streams across all
+   *     connections (an eighth of the heap, between 16 MiB and 1 GiB)
+   * @param bufferedPerPeer the maximum number of buffered bytes for one peer (32 MiB), further
+   *     capped by the unused part of the budget
+   * @param gossip the maximum number of bytes in queued outbound messages, counted once per
+   *     subscriber, and in partially received RPCs (a sixteenth of the heap, between 8 MiB and 512
+   *     MiB)
    */
   public record Memory(long buffered, long bufferedPerPeer, long gossip) {
     private static final long MIB = 1L << 20;
 
-    /** The figures given above for a heap of this maximum size. */
+    /** Returns the default limits for the given maximum heap size. */
     public static Memory ofHeap(long heapBytes) {
       return new Memory(
           Math.clamp(heapBytes / 8, 16 * MIB, 1024 * MIB),

@@ -1,16 +1,16 @@
 package io.grapevine.libp2p.resources;
 
 /**
- * What a host holds at one moment.
+ * A snapshot of a host's resource usage.
  *
  * @param inboundConnections the number of connections that others dialled
  * @param outboundConnections the number of connections that this host dialled
- * @param handshakes the number of running inbound handshakes
- * @param dials the number of running and waiting dials
+ * @param handshakes the number of inbound handshakes in progress
+ * @param dials the number of active and queued dials
  * @param inboundStreams the number of streams that others opened
  * @param outboundStreams the number of streams that this host opened
- * @param bufferedBytes the number of bytes of streams, received and unread or written and unsent
- * @param gossipBytes the number of bytes of gossip that is being received or waits to be sent
+ * @param bufferedBytes the number of unread and unsent bytes buffered for streams
+ * @param gossipBytes the number of bytes of gossip that is being received or is queued for sending
  */
 public record ResourceSnapshot(
     int inboundConnections,

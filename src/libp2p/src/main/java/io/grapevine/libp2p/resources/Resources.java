@@ -9,16 +9,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Counts what one host holds, and refuses more than its limits allow. Safe for use by many threads;
- * no call waits.
- */
+/** Tracks a host's resource usage and enforces its limits. Thread-safe and non-blocking. */
 public final class Resources {
   private final ResourceLimits limits;
 
   /**
-   * Counts above zero. Those per peer, source or protocol are taken after those of the whole host,
-   * which bounds the map.
+   * The current usage by scope. Entries are removed when they reach zero, which keeps the map
+   * bounded.
    */
   private final ConcurrentMap<Scope, Integer> used = new ConcurrentHashMap<>();
 
@@ -26,13 +23,13 @@ public final class Resources {
   private final ByteBudget gossip;
 
   /**
-   * What a count is about.
+   * Identifies a counter.
    *
    * @param of the peer, source or protocol; null for the whole host
    */
   private record Scope(Limit limit, @Nullable Object of) {}
 
-  /** One count that a permit raises by one, up to a maximum. */
+  /** A counter that a permit increments, together with its maximum. */
   private record Share(Scope scope, int max) {
     Share(Limit limit, int max) {
       this(new Scope(limit, null), max);
@@ -50,7 +47,6 @@ public final class Resources {
     }
   }
 
-  /** Counts for a host that holds nothing yet. */
   public Resources(ResourceLimits limits) {
     this.limits = limits;
     ResourceLimits.Memory memory = limits.memory();
@@ -58,17 +54,18 @@ public final class Resources {
     gossip = new ByteBudget(memory.gossip(), memory.gossip());
   }
 
-  /** The limits of the host. */
   public ResourceLimits limits() {
     return limits;
   }
 
-  /** Bytes of streams, received and unread or written and unsent. */
+  /** Returns the budget for stream buffers, covering both unread and unsent bytes. */
   public ByteBudget buffers() {
     return buffers;
   }
 
-  /** Bytes of RPCs that are being received, and of messages that wait to be written. */
+  /**
+   * Returns the budget for RPCs that are being received and messages that are queued for sending.
+   */
   public ByteBudget gossip() {
     return gossip;
   }
@@ -78,18 +75,18 @@ public final class Resources {
     SourceAddress source = SourceAddress.of(from);
     int max = limits.connections().handshakes();
     int held = used(new Scope(Limit.HANDSHAKES_PER_SOURCE, source));
-    long room =
-        FairShare.room(
+    long remaining =
+        FairShare.remaining(
             held,
             limits.connections().handshakesPerSource(),
             Math.max(0, max - used(Limit.HANDSHAKES)));
     return reserve(
         List.of(
-            new Share(Limit.HANDSHAKES_PER_SOURCE, source, Math.toIntExact(held + room)),
+            new Share(Limit.HANDSHAKES_PER_SOURCE, source, Math.toIntExact(held + remaining)),
             new Share(Limit.HANDSHAKES, max)));
   }
 
-  /** Checks, before the work of a handshake, whether there is room for its connection. */
+  /** Checks that a connection slot is free, so that no work is wasted on a handshake. */
   public void requireConnection(boolean outbound) throws LimitReached {
     reserve(connectionShares(outbound)).close();
   }
@@ -121,7 +118,7 @@ public final class Resources {
     return shares;
   }
 
-  /** Reserves a dial, waiting time included. */
+  /** Reserves a dial. The permit also covers the time that the dial spends waiting to start. */
   public Permit dial() throws LimitReached {
     ResourceLimits.Connections counts = limits.connections();
     return reserve(List.of(new Share(Limit.DIALS, counts.dials() + counts.waitingDials())));
@@ -137,7 +134,7 @@ public final class Resources {
   }
 
   /**
-   * Reserves the protocol of an inbound stream, once it is known.
+   * Counts an inbound stream against its protocol's limits, once the protocol has been negotiated.
    *
    * @param maxPeer how many streams of the protocol the peer may have open
    */
@@ -158,7 +155,7 @@ public final class Resources {
             new Share(Limit.OUTBOUND_STREAMS_PER_PEER, peer, counts.outboundPerPeer())));
   }
 
-  /** Raises all counts by one, or none. */
+  /** Increments all counters, or none if any of them is at its limit. */
   private Permit reserve(List<Share> shares) throws LimitReached {
     for (int i = 0; i < shares.size(); i++) {
       Share share = shares.get(i);
@@ -192,7 +189,7 @@ public final class Resources {
     return used(new Scope(limit, null));
   }
 
-  /** What the host holds at this moment. */
+  /** Returns the current resource usage. */
   public ResourceSnapshot snapshot() {
     return new ResourceSnapshot(
         used(Limit.INBOUND_CONNECTIONS),

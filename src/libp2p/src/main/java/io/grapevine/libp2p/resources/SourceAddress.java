@@ -4,16 +4,19 @@ import java.net.Inet4Address;
 import java.net.InetAddress;
 
 /**
- * Where a connection comes from, as far as one owner of addresses goes: an IPv4 address, or the
- * first 64 bits of an IPv6 address, since a single customer has at least a network of this size.
+ * The unit to which per-source limits apply: a single IPv4 address, or an IPv6 /64 prefix, because
+ * one customer usually controls at least a /64.
  */
 public record SourceAddress(NetworkRange range) {
-  /** The source of an address. The JDK shows IPv4 addresses inside IPv6 ones as IPv4. */
+  /**
+   * Returns the source that an address belongs to. The JDK represents IPv4-mapped IPv6 addresses as
+   * IPv4.
+   */
   public static SourceAddress of(InetAddress address) {
     return new SourceAddress(new NetworkRange(address, address instanceof Inet4Address ? 32 : 64));
   }
 
-  /** An IPv4 address, or an IPv6 network with its length. */
+  /** Returns a plain IPv4 address, or an IPv6 prefix in CIDR notation. */
   @Override
   public String toString() {
     return range.toString().replace("/32", "");

@@ -6,21 +6,21 @@ package io.grapevine.libp2p.transport;
  * @param detail one sentence for the log
  */
 public record CloseReason(Kind kind, String detail) {
-  /** Kinds of endings. */
+  /** The categories of close reasons. */
   public enum Kind {
     /** This side closed it. */
     LOCAL,
-    /** The remote closed it in order. */
+    /** The remote closed it gracefully. */
     REMOTE,
     /** The socket or the encryption failed. */
     FAILED,
-    /** The remote broke the multiplexer's protocol, or sent what does not decrypt. */
+    /** The remote violated the multiplexer's protocol, or sent data that could not be decrypted. */
     VIOLATION,
-    /** The remote took no bytes or sent none, not even to a ping, for too long. */
+    /** The remote stopped reading, or did not answer a ping in time. */
     UNRESPONSIVE,
   }
 
-  /** Whether what the remote sent before can still be read. */
+  /** Whether data that was received before the close can still be read. */
   boolean keepsReceived() {
     return kind == Kind.REMOTE || kind == Kind.FAILED;
   }

@@ -1,8 +1,8 @@
 package io.grapevine.libp2p.transport;
 
 /**
- * The owner of a {@link MuxConnection}. Calls come from the connection's threads, without a lock
- * held, and must be short.
+ * Receives the events of a {@link MuxConnection}. Methods are called on the connection's threads
+ * without a lock held, and must return quickly.
  */
 public interface ConnectionListener {
   /** The remote opened a stream; it has to be accepted or reset. */
@@ -11,7 +11,7 @@ public interface ConnectionListener {
   /** The connection has ended and all its streams are reset. Called once. */
   void closed(MuxConnection connection, CloseReason reason);
 
-  /** A stream of the remote was refused. */
+  /** An inbound stream was refused. */
   void streamRefused(MuxConnection connection, StreamRefusal refusal);
 
   /** Bytes read from the socket. */

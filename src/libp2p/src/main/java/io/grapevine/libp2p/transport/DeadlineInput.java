@@ -8,14 +8,15 @@ import java.net.SocketTimeoutException;
 import java.time.Duration;
 
 /**
- * An input with one deadline for all reads together, so that a remote cannot delay it by sending
- * slowly. It reads no more than requested, so that the next reader finds what follows a handshake.
+ * An input stream with one deadline for all reads, so that a remote cannot stall the caller by
+ * sending slowly. It never reads ahead, so data that follows a handshake is left for the next
+ * reader.
  */
 public final class DeadlineInput extends FilterInputStream {
   private final long deadline;
   private final Wait wait;
 
-  /** Limits the next read of what is underneath. */
+  /** Sets the timeout for the next read from the underlying stream. */
   @FunctionalInterface
   public interface Wait {
 
@@ -33,8 +34,8 @@ public final class DeadlineInput extends FilterInputStream {
   }
 
   /**
-   * The input of a socket; each read flushes the output first, since what was written may be what
-   * the remote waits for.
+   * Wraps a socket's input. Each read first flushes the output, because the remote may be waiting
+   * for it.
    *
    * @param input the stream that reads from the socket, perhaps through a cipher
    */

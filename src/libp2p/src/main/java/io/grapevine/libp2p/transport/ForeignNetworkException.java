@@ -3,7 +3,7 @@ package io.grapevine.libp2p.transport;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** The other end does not have the key of this network, or has one while this end has none. */
+/** Thrown when the remote has a different network key, or only one side has a key. */
 public final class ForeignNetworkException extends IOException {
 
   ForeignNetworkException(String message, @Nullable Throwable cause) {

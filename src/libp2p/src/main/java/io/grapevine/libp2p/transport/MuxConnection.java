@@ -28,19 +28,20 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An authenticated, encrypted and multiplexed connection to one peer. It drives a {@link
- * YamuxSession}, which knows no thread or socket, so that applications get blocking streams.
+ * YamuxSession}, which has no threads or sockets of its own, so that applications get blocking
+ * streams.
  *
- * <p>Three kinds of thread meet here, and one lock guards the session between them. The connection
- * has a virtual thread that reads the socket and one that writes to it. Application threads use
- * {@link MuxStream} and never touch the socket. For example, when a handler writes a bid and then
- * waits for the answer:
+ * <p>Three kinds of thread access the session, which is guarded by one lock. The connection has a
+ * virtual thread that reads the socket and one that writes to it. Application threads use {@link
+ * MuxStream} and never touch the socket. For example, when a handler writes a bid and then waits
+ * for the answer:
  *
  * <ol>
  *   <li>The handler's thread takes the lock, appends the bytes to the queue of its stream, signals
  *       the writer, and then waits on a condition of that stream.
  *   <li>The writer takes the lock and drains the frames of all streams into one buffer. It releases
- *       the lock before it encrypts and sends them. What is queued meanwhile leaves with the next
- *       buffer, so batches grow with the load, and no timer delays a lone message.
+ *       the lock before it encrypts and sends them. Data queued in the meantime is sent with the
+ *       next buffer, so batches grow with the load, and no timer delays a lone message.
  *   <li>The reader receives and decrypts the answer, takes the lock, feeds the bytes to the
  *       session, and signals the condition on which the handler waits.
  * </ol>
@@ -69,24 +70,24 @@ public final class MuxConnection {
   private final ConnectionTimes times;
   private final ConnectionListener listener;
 
-  /** Bytes that this connection holds, guarded by the lock. */
+  /** The account for this connection's buffered bytes. Guarded by the lock. */
   private final ByteAccount memory;
 
   private final long startedAt = System.nanoTime();
   private boolean writerIdle;
-  private boolean saidGoodbye;
+  private boolean isClosing;
   private boolean terminated;
   private @Nullable CloseReason closeReason;
   private volatile long lastOpened = startedAt;
   private volatile long lastReceived = startedAt;
-  private volatile long doubtedAt = startedAt;
+  private volatile long probedAt = startedAt;
   private final LongAdder bytesMoved = new LongAdder();
 
   /** When the current write to the socket began; 0 between writes. */
   private volatile long writingSince;
 
   /**
-   * @param early the plaintext that was received before the start
+   * @param early any plaintext that was received before the connection was started
    */
   MuxConnection(
       NoiseSocket channel,
@@ -100,7 +101,9 @@ public final class MuxConnection {
     this.outbound = outbound;
     this.session =
         new YamuxSession(
-            outbound, YamuxConfig.DEFAULT, new BufferBudget(memory::allows, memory::pressed));
+            outbound,
+            YamuxConfig.DEFAULT,
+            new BufferBudget(memory::allows, memory::isUnderPressure));
     this.times = times;
     this.listener = listener;
     this.memory = memory;
@@ -113,7 +116,7 @@ public final class MuxConnection {
     Thread.ofVirtual().name(name + "-write").start(this::writeLoop);
   }
 
-  /** The proven identity of the other end. */
+  /** Returns the authenticated id of the remote peer. */
   public PeerId remotePeer() {
     return channel.noise().remotePeer();
   }
@@ -133,17 +136,20 @@ public final class MuxConnection {
     return outbound;
   }
 
-  /** This end of the TCP socket that carries the connection. */
+  /** Returns the local address of the underlying TCP socket. */
   public InetSocketAddress local() {
     return channel.raw().local();
   }
 
-  /** The other end of the TCP socket that carries the connection; of a relayed one, the relay. */
+  /**
+   * Returns the remote address of the underlying TCP socket, which is the relay's for a relayed
+   * connection.
+   */
   public InetSocketAddress remote() {
     return channel.raw().remote();
   }
 
-  /** Time since the remote sent anything. */
+  /** Returns the time since data was last received. */
   public Duration silence() {
     return Duration.ofNanos(System.nanoTime() - lastReceived);
   }
@@ -153,7 +159,10 @@ public final class MuxConnection {
     return Duration.ofNanos(System.nanoTime() - startedAt);
   }
 
-  /** Negative if this connection began before another. Unlike two ages, this does not change. */
+  /**
+   * Compares start times: negative if this connection is older than the other. Unlike comparing
+   * ages, the result is stable.
+   */
   public int compareStart(MuxConnection other) {
     return Long.signum(startedAt - other.startedAt);
   }
@@ -163,22 +172,24 @@ public final class MuxConnection {
     return System.nanoTime() - lastOpened;
   }
 
-  /** Whether the remote has sent anything since another connection with it began. */
+  /**
+   * Whether data has been received on this connection since the other connection was established.
+   */
   public boolean hasAnsweredSince(MuxConnection other) {
     return lastReceived - other.startedAt >= 0;
   }
 
-  /** Open streams of both directions. */
+  /** Returns the number of open inbound and outbound streams. */
   public int streamCount() {
     return locked(session::streamCount);
   }
 
-  /** Bytes held for streams, received and unread or written and unsent. */
+  /** Returns the number of unread and unsent bytes that are buffered for streams. */
   public int bufferedBytes() {
     return locked(() -> session.pendingBytes() + session.unreadBytes());
   }
 
-  /** Whether new streams can be opened here, now or after a wait. */
+  /** Whether new streams can be opened on this connection, either now or once capacity is free. */
   public boolean usable() {
     OpenState state = locked(session::openState);
     return state == OpenState.READY || state == OpenState.FULL;
@@ -193,7 +204,7 @@ public final class MuxConnection {
     }
   }
 
-  /** A change of the session. */
+  /** An operation that modifies the session. */
   @FunctionalInterface
   interface Change<E extends Exception> {
     void run() throws E;
@@ -211,10 +222,10 @@ public final class MuxConnection {
   }
 
   /**
-   * Opens a stream; while too many are open, waits for one to end.
+   * Opens a stream. If too many are open, waits for one of them to end.
    *
-   * @throws SocketTimeoutException if none ended in time
-   * @throws SocketException if the connection takes no more streams
+   * @throws SocketTimeoutException if no stream ended in time
+   * @throws SocketException if the connection accepts no more streams
    */
   public MuxStream open(Duration timeout) throws IOException {
     lock.lock();
@@ -227,7 +238,9 @@ public final class MuxConnection {
         left = openable.awaitNanos(left);
       }
       YamuxStream yamux =
-          session.open().orElseThrow(() -> new SocketException("connection takes no more streams"));
+          session
+              .open()
+              .orElseThrow(() -> new SocketException("connection accepts no more streams"));
       return register(yamux);
     } catch (InterruptedException e) {
       throw Sockets.interrupted(e);
@@ -236,17 +249,20 @@ public final class MuxConnection {
     }
   }
 
-  /** Says goodbye, so that neither side opens new streams here; open streams continue. */
+  /** Sends a GoAway, so that neither side opens new streams. Existing streams continue. */
   public void goAway() {
     change(session::goAway);
   }
 
-  /** Sends what is queued and a goodbye, then closes. Waits no longer than a goodbye may take. */
+  /**
+   * Sends the queued data and a GoAway, and then closes the connection. Blocks for at most {@link
+   * ConnectionTimes#goodbye}.
+   */
   public void close() {
     lock.lock();
     try {
       session.goAway();
-      saidGoodbye = true;
+      isClosing = true;
       outputQueued.signalAll();
       long left = times.goodbye().toNanos();
       while (!terminated && left > 0) {
@@ -260,22 +276,22 @@ public final class MuxConnection {
     abort();
   }
 
-  /** Closes at once. */
+  /** Closes the connection immediately, discarding queued data. */
   public void abort() {
     terminate(CloseReason.Kind.LOCAL, "closed by this peer");
   }
 
   /**
-   * Handles time-outs; to be called several times a second.
+   * Handles timeouts; to be called several times a second.
    *
    * @param now the monotonic clock, in nanoseconds
    */
   public void tick(long now) {
     long silence = now - lastReceived;
     long writing = writingSince;
-    long patience = times.unresponsive().toNanos();
-    if (silence > patience || (writing != 0 && now - writing > patience)) {
-      terminate(CloseReason.Kind.UNRESPONSIVE, "neither reads nor answers");
+    long timeout = times.unresponsive().toNanos();
+    if (silence > timeout || (writing != 0 && now - writing > timeout)) {
+      terminate(CloseReason.Kind.UNRESPONSIVE, "stopped reading or responding");
       return;
     }
     change(
@@ -290,32 +306,40 @@ public final class MuxConnection {
         });
   }
 
-  /** Bytes that were sent and received so far. */
+  /** Returns the total number of bytes sent and received. */
   public long bytesMoved() {
     return bytesMoved.sum();
   }
 
-  /** Asks the remote for a sign of life, unless it has been asked already. */
+  /** Sends a ping, unless one is already outstanding. */
   public void ping() {
     change(() -> session.ping((int) TimeUnit.NANOSECONDS.toMillis(System.nanoTime())));
   }
 
-  /** Pings, because the path to the remote may be gone. */
-  public void doubt() {
-    if (inDoubt().isZero()) {
-      doubtedAt = System.nanoTime();
+  /**
+   * Sends a ping to check a network path that may be broken, and records when the check started.
+   */
+  public void probe() {
+    if (unansweredProbeAge().isZero()) {
+      probedAt = System.nanoTime();
     }
     ping();
   }
 
-  /** Time since {@link #doubt}; zero if the remote has sent anything since. */
-  public Duration inDoubt() {
-    return lastReceived - doubtedAt >= 0
+  /**
+   * Returns how long a {@link #probe} has gone unanswered, or zero if any data has been received
+   * since.
+   */
+  public Duration unansweredProbeAge() {
+    return lastReceived - probedAt >= 0
         ? Duration.ZERO
-        : Duration.ofNanos(System.nanoTime() - doubtedAt);
+        : Duration.ofNanos(System.nanoTime() - probedAt);
   }
 
-  /** Resets the stream that holds the most bytes, to free memory; false if none holds any. */
+  /**
+   * Frees memory by resetting the stream with the most buffered bytes. Returns false if no stream
+   * has buffered data.
+   */
   public boolean resetLargest() {
     Optional<YamuxStream> largest = locked(session::largest);
     if (largest.isEmpty()) {
@@ -347,8 +371,8 @@ public final class MuxConnection {
     } catch (IOException e) {
       terminate(CloseReason.Kind.FAILED, "receiving failed: " + e.getMessage());
     } finally {
-      // After an unexpected exception; otherwise only the first reason counts.
-      terminate(CloseReason.Kind.FAILED, "receiving broke");
+      // Covers unexpected exceptions. It has no effect if the connection is already terminated.
+      terminate(CloseReason.Kind.FAILED, "receiving failed unexpectedly");
     }
   }
 
@@ -389,7 +413,8 @@ public final class MuxConnection {
         listener.bytesOut(count);
       }
       channel.endOutput();
-      // After a violation there is nothing to wait for; after a goodbye the remote closes.
+      // After a protocol violation, close immediately. After a normal GoAway, wait for the remote
+      // to close.
       locked(() -> Optional.ofNullable(closeReason)).ifPresent(this::terminate);
     } catch (InterruptedException e) {
       terminate(CloseReason.Kind.LOCAL, "writer was interrupted");
@@ -403,7 +428,7 @@ public final class MuxConnection {
   /**
    * Waits for output and fills the send buffer of the channel.
    *
-   * @return where the plaintext ends, or 0 when nothing will follow
+   * @return the end offset of the plaintext, or 0 if there will be no more output
    */
   private int nextBatch() throws InterruptedException {
     List<YamuxEvent> events = new ArrayList<>();
@@ -413,7 +438,7 @@ public final class MuxConnection {
       int end = start;
       while (end == start) {
         while (!session.hasOutput()) {
-          if (terminated || saidGoodbye || closeReason != null) {
+          if (terminated || isClosing || closeReason != null) {
             return 0;
           }
           writerIdle = true;
@@ -430,7 +455,7 @@ public final class MuxConnection {
     }
   }
 
-  /** Wakes the threads that an event concerns; called with the lock held. */
+  /** Wakes the threads affected by an event. Called with the lock held. */
   private void apply(YamuxEvent event) {
     switch (event) {
       case YamuxEvent.Received(YamuxStream stream) ->
@@ -459,7 +484,10 @@ public final class MuxConnection {
     }
   }
 
-  /** Resets the stream later unless the remote ends its direction; called with the lock held. */
+  /**
+   * Schedules a reset in case the remote does not close its side in time. Called with the lock
+   * held.
+   */
   void awaitEnd(MuxStream stream) {
     streams.awaitEnd(stream, System.nanoTime() + times.streamClose().toNanos());
   }
@@ -472,12 +500,12 @@ public final class MuxConnection {
     }
   }
 
-  /** Updates the account of this connection; called with the lock held. */
+  /** Updates this connection's memory account. Called with the lock held. */
   private void settle() {
-    memory.settle(session.pendingBytes() + (long) session.unreadBytes());
+    memory.setHeld(session.pendingBytes() + (long) session.unreadBytes());
   }
 
-  /** Releases the lock, then informs the owners of streams that have ended. */
+  /** Releases the lock, and then runs the callbacks of the streams that have ended. */
   void release() {
     settle();
     List<MuxStream> ended = streams.takeEnded();
@@ -489,7 +517,7 @@ public final class MuxConnection {
     terminate(new CloseReason(kind, detail));
   }
 
-  /** Ends the connection, for this reason unless another one is known already. */
+  /** Closes the connection. A previously recorded reason takes precedence over the given one. */
   private void terminate(CloseReason suggested) {
     CloseReason reason = suggested;
     lock.lock();
@@ -500,11 +528,11 @@ public final class MuxConnection {
       terminated = true;
       if (closeReason != null) {
         reason = closeReason;
-      } else if (saidGoodbye) {
+      } else if (isClosing) {
         reason = new CloseReason(CloseReason.Kind.LOCAL, "closed by this peer");
       }
       if (reason.keepsReceived()) {
-        session.outlive();
+        session.closeRetainingInput();
       } else {
         session.abandon();
       }

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * state is in the Yamux session, under the lock of the connection.
  */
 public final class MuxStream {
-  /** The time-out of reads and writes until another is set. */
+  /** The default read and write timeout. */
   public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
 
   private final MuxConnection connection;
@@ -45,8 +45,8 @@ public final class MuxStream {
   private long readTimerDeadline;
 
   /**
-   * When the remote must have ended its direction, in nanoseconds of the monotonic clock; set by
-   * close.
+   * The deadline for the remote to close its side, in nanoseconds of the monotonic clock. Set by
+   * {@link #close}.
    */
   long closeDeadline;
 
@@ -67,24 +67,24 @@ public final class MuxStream {
     return input;
   }
 
-  /** Closing it is {@link #closeWrite}. */
+  /** Returns the output stream. Closing it is equivalent to {@link #closeWrite}. */
   public OutputStream output() {
     return output;
   }
 
-  /** The longest that one read waits; 30 s until it is changed. */
+  /** Sets how long a read may block. The default is 30 seconds. */
   public void readTimeout(Duration timeout) {
     readTimeoutNanos = timeout.toNanos();
   }
 
-  /** The longest that one write waits; 30 s until it is changed. */
+  /** Sets how long a write may block. The default is 30 seconds. */
   public void writeTimeout(Duration timeout) {
     writeTimeoutNanos = timeout.toNanos();
   }
 
   /**
-   * Sets a short action to run once both directions have ended. It runs at once if they have ended
-   * already.
+   * Sets a short callback to run once both directions are closed. It runs immediately if they
+   * already are.
    */
   public void onEnd(Runnable action) {
     boolean already;
@@ -108,17 +108,17 @@ public final class MuxStream {
     wakeWriter();
   }
 
-  /** Runs the action for the end; called without the lock. */
+  /** Runs the {@code onEnd} callback. Called without the lock. */
   void informOwner() {
     onEnd.run();
   }
 
-  /** Agrees to serve an inbound stream. */
+  /** Accepts an inbound stream. */
   public void accept() {
     connection.change(yamux::accept);
   }
 
-  /** Flushes and ends our direction. */
+  /** Flushes and closes the write side. */
   public void closeWrite() throws IOException {
     connection.change(
         () -> {
@@ -127,7 +127,7 @@ public final class MuxStream {
         });
   }
 
-  /** Ends both directions at once. */
+  /** Aborts both directions immediately. */
   public void reset() {
     connection.change(
         () -> {
@@ -137,8 +137,8 @@ public final class MuxStream {
   }
 
   /**
-   * Ends our direction and discards further input. The connection resets the stream if the remote
-   * does not end its direction in time.
+   * Closes the write side and discards further input. The connection resets the stream if the
+   * remote does not close its side in time.
    */
   public void close() {
     connection.change(
@@ -172,7 +172,8 @@ public final class MuxStream {
         if (count == YamuxStream.END) {
           return -1;
         }
-        // The remote may wait for what was written before it answers.
+        // Flush before blocking, because the remote may need the buffered output before it can
+        // reply.
         yamux.flush();
         connection.wakeWriter();
         left = awaitInput(left);
@@ -191,14 +192,14 @@ public final class MuxStream {
       while (position < end) {
         requireNotReset();
         if (yamux.finishing()) {
-          throw new SocketException("our direction of the stream is closed");
+          throw new SocketException("stream is closed for writing");
         }
         int count = yamux.write(source, position, end - position);
         position += count;
         if (position < end) {
           connection.wakeWriter();
           left = count > 0 ? writeTimeoutNanos : left;
-          left = awaitRoom(left);
+          left = awaitWritable(left);
         }
       }
     } finally {
@@ -209,7 +210,7 @@ public final class MuxStream {
   /**
    * Waits for input, and returns the nanoseconds that are left. It may return early.
    *
-   * <p>A timed wait of a virtual thread wakes the JDK's timer thread twice, to schedule the timeout
+   * <p>A timed wait on a virtual thread wakes the JDK's timer thread twice, to schedule the timeout
    * and to cancel it. Almost no read times out, so the stream keeps one timer across its reads
    * instead, and replaces it only if a read has an earlier deadline.
    */
@@ -261,7 +262,7 @@ public final class MuxStream {
   }
 
   @SuppressWarnings("WaitNotInLoop") // the caller loops
-  private long awaitRoom(long nanos) throws IOException {
+  private long awaitWritable(long nanos) throws IOException {
     if (nanos <= 0) {
       throw new SocketTimeoutException("write timed out");
     }

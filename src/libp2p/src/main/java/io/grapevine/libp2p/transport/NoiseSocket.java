@@ -12,12 +12,13 @@ import java.util.Arrays;
 import java.util.Optional;
 
 /**
- * A socket behind a finished Noise handshake: each message is a length of two bytes and a
- * ciphertext. One thread may receive while another sends. Both buffers start small, since most
- * connections are quiet, and grow to one message at most.
+ * A socket on which the Noise handshake has completed. Each message is a two-byte length followed
+ * by ciphertext. One thread may receive while another sends. Both buffers start small, since most
+ * connections are quiet, and grow to the maximum message size.
  *
- * <p>In a private network the socket encrypts all bytes once more, which costs seven times as much
- * as Noise does. Two peers that both know how can {@linkplain #encryptOnce stop that}.
+ * <p>In a private network the underlying socket encrypts all bytes a second time, which costs seven
+ * times as much as Noise does. If both peers support it, they can {@linkplain #encryptOnce turn
+ * this off}.
  */
 final class NoiseSocket {
   private static final int LENGTH_BYTES = 2;
@@ -33,7 +34,7 @@ final class NoiseSocket {
   /** Whether the network key encrypts only the lengths of messages. */
   private boolean encryptsOnce;
 
-  /** Whether the length at the start of the buffer is in the clear. */
+  /** Whether the length prefix at the start of the buffer has already been decrypted. */
   private boolean isLengthDecrypted;
 
   private byte[] received = new byte[SMALL_BUFFER];
@@ -42,7 +43,7 @@ final class NoiseSocket {
   private byte[] sending = new byte[SMALL_BUFFER];
 
   /**
-   * @param limited the input of the socket while the upgrade lasts
+   * @param limited the socket's input with the upgrade deadline
    */
   NoiseSocket(ProtectedSocket socket, NoiseSession noise, DeadlineInput limited) {
     this.socket = socket;
@@ -51,7 +52,7 @@ final class NoiseSocket {
     this.noise = noise;
   }
 
-  /** Lifts the deadline of the upgrade. */
+  /** Removes the upgrade deadline. */
   void handshakeOver() throws IOException {
     socket.socket().readTimeout(Duration.ZERO);
     in = encryptsOnce ? socket.socket().input() : socket.in();
@@ -60,11 +61,12 @@ final class NoiseSocket {
 
   /**
    * Stops encrypting each message a second time with the network key, if there is one. Both sides
-   * call it between the same two messages, directly before {@link #handshakeOver}.
+   * call it at the same point in the message sequence, directly before {@link #handshakeOver}.
    *
-   * <p>The network key keeps both of its effects. It is mixed into the keys of Noise, so an
-   * attacker who breaks X25519 still needs it to read a recording. And its XSalsa20 streams go on
-   * to encrypt the two bytes of each length, so all bytes on the wire still look random.
+   * <p>The network key still provides the same two protections. It is mixed into the Noise keys, so
+   * an attacker who breaks X25519 still needs it to decrypt recorded traffic. And its XSalsa20
+   * streams continue to encrypt each two-byte length prefix, so all bytes on the wire still look
+   * random.
    */
   void encryptOnce() throws IOException {
     Optional<PreSharedKey> key = socket.networkKey();
@@ -89,7 +91,7 @@ final class NoiseSocket {
     return socket.networkKey();
   }
 
-  /** Takes one message of plaintext out of {@code buffer}. */
+  /** Consumes the plaintext of one message from {@code buffer}. */
   @FunctionalInterface
   interface Receiver {
     void receive(byte[] buffer, int offset, int length);
@@ -101,8 +103,8 @@ final class NoiseSocket {
    * @return the number of bytes read from the socket, or -1 at the end of the stream
    */
   int receive(Receiver receiver) throws IOException {
-    makeRoom();
-    // What follows the upgrade may be encrypted differently, so the upgrade must not read ahead.
+    compactBuffer();
+    // Do not read ahead during the upgrade, because later data may be encrypted differently.
     int end = isUpgrading ? LENGTH_BYTES + Math.max(0, messageLength()) : received.length;
     int count = in.read(received, receivedEnd, end - receivedEnd);
     if (count < 0) {
@@ -124,7 +126,10 @@ final class NoiseSocket {
     return count;
   }
 
-  /** The announced length of the message at the start of the buffer; -1 if it is not there yet. */
+  /**
+   * Returns the length of the message at the start of the buffer, or -1 if its prefix has not
+   * arrived yet.
+   */
   private int messageLength() {
     if (receivedEnd - receivedStart < LENGTH_BYTES) {
       return -1;
@@ -136,8 +141,8 @@ final class NoiseSocket {
     return ((received[receivedStart] & 0xff) << 8) | (received[receivedStart + 1] & 0xff);
   }
 
-  /** Moves the unfinished message to the front, in a buffer that is large enough for it. */
-  private void makeRoom() {
+  /** Moves the partial message to the front of the buffer, growing the buffer if necessary. */
+  private void compactBuffer() {
     int kept = receivedEnd - receivedStart;
     int needed = LENGTH_BYTES + Math.max(0, messageLength());
     boolean full = kept == 0 && receivedEnd == received.length;
@@ -152,7 +157,10 @@ final class NoiseSocket {
     receivedEnd = kept;
   }
 
-  /** The buffer to put plaintext into, from {@link #plaintextStart} to {@link #plaintextLimit}. */
+  /**
+   * Returns the buffer to write plaintext into, between {@link #plaintextStart} and {@link
+   * #plaintextLimit}.
+   */
   byte[] sendBuffer(int expected) {
     int wanted = LENGTH_BYTES + expected + CipherState.TAG_BYTES;
     if (wanted > sending.length) {
@@ -186,12 +194,12 @@ final class NoiseSocket {
     return LENGTH_BYTES + length;
   }
 
-  /** Ends our direction; receiving continues. */
+  /** Closes the write side. Receiving continues. */
   void endOutput() throws IOException {
     socket.socket().closeWrite();
   }
 
-  /** Closes the socket, which ends what blocks in it. */
+  /** Closes the socket, which unblocks any pending read or write. */
   void close() {
     Sockets.closeQuietly(socket.socket());
   }

@@ -7,9 +7,9 @@ import java.io.InputStream;
 import java.io.OutputStream;
 
 /**
- * A secure channel as a pair of plain streams, for a greeting, and for the negotiation of the
- * multiplexer with peers that do not name it in the Noise handshake. Written bytes are sent when a
- * read has to wait.
+ * Adapts a secure channel to a pair of plain streams. They are used for the greeting, and to
+ * negotiate the multiplexer with peers that do not list one in the Noise handshake. Output is
+ * flushed before a read blocks.
  */
 final class NoiseSocketStreams {
   private final NoiseSocket channel;
@@ -54,7 +54,7 @@ final class NoiseSocketStreams {
     }
   }
 
-  /** Sends what was written. */
+  /** Sends the buffered output. */
   void send() throws IOException {
     byte[] plaintext = unsent.toByteArray();
     unsent.reset();
@@ -68,7 +68,7 @@ final class NoiseSocketStreams {
     }
   }
 
-  /** What was received behind the negotiation. */
+  /** Returns the bytes that were received but not consumed by the negotiation. */
   byte[] unread() {
     return received.readAllBytes();
   }

@@ -9,14 +9,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** The streams of a connection from opening to their end; guarded by the lock of the connection. */
+/** The open streams of a connection. Guarded by the connection's lock. */
 final class OpenStreams {
   private final Map<YamuxStream, MuxStream> streams = new HashMap<>();
 
-  /** Closed by us and not yet by the remote, oldest first. */
+  /** Streams that we have closed but the remote has not, oldest first. */
   private final Set<MuxStream> closing = new LinkedHashSet<>();
 
-  /** Ended while the lock was held; their owners are informed after it is released. */
+  /** Streams that ended while the lock was held. Their callbacks run after it is released. */
   private List<MuxStream> ended = new ArrayList<>();
 
   void add(MuxStream stream) {
@@ -31,7 +31,9 @@ final class OpenStreams {
     return List.copyOf(streams.keySet());
   }
 
-  /** Removes a stream that has ended in both directions; false if it is removed already. */
+  /**
+   * Removes a stream that has ended in both directions. Returns false if it was already removed.
+   */
   boolean end(YamuxStream yamux) {
     MuxStream stream = streams.remove(yamux);
     if (stream == null) {
@@ -43,13 +45,13 @@ final class OpenStreams {
     return true;
   }
 
-  /** Sets the time until which the remote has to end its direction of a stream. */
+  /** Sets the deadline by which the remote must close its side of a stream. */
   void awaitEnd(MuxStream stream, long deadline) {
     stream.closeDeadline = deadline;
     closing.add(stream);
   }
 
-  /** Streams whose remote has not ended its direction in time. */
+  /** Returns the streams that the remote has not closed in time. */
   List<MuxStream> overdue(long now) {
     return closing.stream().takeWhile(stream -> stream.closeDeadline - now <= 0).toList();
   }

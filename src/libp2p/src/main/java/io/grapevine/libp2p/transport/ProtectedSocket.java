@@ -25,17 +25,20 @@ import org.jspecify.annotations.Nullable;
  */
 record ProtectedSocket(
     RawConnection socket, InputStream in, OutputStream out, @Nullable PreSharedKey key) {
-  /** The first bytes of every connection, in both directions; they identify the key. */
+  /**
+   * The plaintext that starts every connection in both directions. It is used to recognise the
+   * correct key.
+   */
   private static final byte[] BEGINNING = "\u0013/multistream/1.0.0\n".getBytes(US_ASCII);
 
   private static final int CHUNK_BYTES = 16 << 10;
 
-  /** The streams of the socket as they are. */
+  /** Wraps a socket without encryption. */
   static ProtectedSocket plain(RawConnection socket) throws IOException {
     return new ProtectedSocket(socket, socket.input(), socket.output(), null);
   }
 
-  /** The streams for a connection that this side dialled. */
+  /** Wraps an outbound connection. */
   static ProtectedSocket dialed(RawConnection socket, PreSharedKey key, RandomGenerator random)
       throws IOException {
     return new ProtectedSocket(
@@ -46,12 +49,13 @@ record ProtectedSocket(
   }
 
   /**
-   * Finds the key of an accepted connection by its first bytes. The remote gets only 24 random
-   * bytes, and only after it has sent its own 24, because js-libp2p waits for them.
+   * Wraps an inbound connection, and detects its key by trial decryption of the first bytes. Until
+   * the key is known, we send nothing but our 24-byte nonce, which js-libp2p waits for. The nonce
+   * is sent only after the remote's nonce has arrived.
    *
-   * @param keys the keys that are accepted, the likely ones first
+   * @param keys the accepted keys, most likely first
    * @param limited the input of the socket, with the deadline of the upgrade
-   * @throws ForeignNetworkException if it is none of them
+   * @throws ForeignNetworkException if none of the keys matches
    */
   static ProtectedSocket accepted(
       RawConnection socket, List<PreSharedKey> keys, DeadlineInput limited, RandomGenerator random)
@@ -102,17 +106,17 @@ record ProtectedSocket(
   private static byte[] read(InputStream in, int length) throws IOException {
     byte[] bytes = in.readNBytes(length);
     if (bytes.length < length) {
-      throw new EOFException("connection ended before it began");
+      throw new EOFException("connection closed during the network key exchange");
     }
     return bytes;
   }
 
-  /** Reads the remote's nonce with the first byte. */
+  /** Decrypts the input. The remote's nonce is consumed by the first read. */
   private static final class Decrypting extends FilterInputStream {
     private final PreSharedKey key;
     private @Nullable NetworkCipher cipher;
 
-    /** Bytes that were read and decrypted before. */
+    /** Bytes that were already read and decrypted during key detection. */
     private final byte[] ready;
 
     private int taken;
@@ -157,7 +161,10 @@ record ProtectedSocket(
       return count;
     }
 
-    /** A remote with another key sends its nonce, sees rubbish and closes. */
+    /**
+     * Performs the first read after the nonce. An EOF or reset here means that the remote has a
+     * different key and could not decrypt our data.
+     */
     private int readFirst(byte[] target, int offset, int length) throws IOException {
       try {
         int count = in.read(target, offset, length);
@@ -165,18 +172,18 @@ record ProtectedSocket(
           return count;
         }
       } catch (SocketException reset) {
-        throw new ForeignNetworkException("the remote does not take our network key", reset);
+        throw new ForeignNetworkException("the remote rejected our network key", reset);
       }
-      throw new ForeignNetworkException("the remote does not take our network key", null);
+      throw new ForeignNetworkException("the remote rejected our network key", null);
     }
   }
 
-  /** Encrypts into a buffer of its own, since what is written belongs to the caller. */
+  /** Encrypts into a separate buffer, because the caller's array must not be modified. */
   private static final class Encrypting extends OutputStream {
     private final OutputStream out;
     private final NetworkCipher cipher;
 
-    /** Begins with the nonce until it is sent. */
+    /** The output buffer. It starts with the nonce if that has not been sent yet. */
     private byte[] buffer;
 
     private int waiting;

@@ -8,23 +8,25 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
 
-/** The bytes beneath a connection, before any encryption: a TCP socket, or a relayed circuit. */
+/** The unencrypted transport underneath a connection: a TCP socket or a relayed circuit. */
 public interface RawConnection extends Closeable {
   InputStream input() throws IOException;
 
-  /** Sends each write without a flush. */
+  /** Returns an unbuffered output stream, which needs no flush. */
   OutputStream output() throws IOException;
 
-  /** The longest that one read waits; zero for no limit. */
+  /** Sets how long a read may block. Zero means no timeout. */
   void readTimeout(Duration timeout) throws IOException;
 
-  /** Ends our direction; receiving continues. */
+  /** Closes the write side. Receiving continues. */
   void closeWrite() throws IOException;
 
-  /** This end of the TCP socket that carries the bytes. */
+  /** Returns the local address of the underlying TCP socket. */
   InetSocketAddress local();
 
-  /** The other end of the TCP socket that carries the bytes; of a circuit, the relay. */
+  /**
+   * Returns the remote address of the underlying TCP socket, which is the relay's for a circuit.
+   */
   InetSocketAddress remote();
 
   /** Wraps a connected socket, and closes it if that fails. */

@@ -20,8 +20,8 @@ public final class Sockets {
   /**
    * Connects a new socket.
    *
-   * @param sharedPort the local port, 0 for any, that further sockets may then use, too; empty for
-   *     a port of its own
+   * @param sharedPort the local port to bind so that other sockets can reuse it, or 0 for any
+   *     reusable port; empty for an exclusive port
    */
   public static Socket connect(OptionalInt sharedPort, InetSocketAddress to, Duration limit)
       throws IOException {
@@ -51,7 +51,10 @@ public final class Sockets {
     }
   }
 
-  /** Translates an interrupt for methods that throw only IOException, and keeps it set. */
+  /**
+   * Converts an {@link InterruptedException} to an {@link InterruptedIOException}, and restores the
+   * interrupt flag.
+   */
   public static InterruptedIOException interrupted(InterruptedException cause) {
     Thread.currentThread().interrupt();
     InterruptedIOException translated = new InterruptedIOException("interrupted while waiting");

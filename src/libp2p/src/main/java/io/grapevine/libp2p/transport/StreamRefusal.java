@@ -1,9 +1,9 @@
 package io.grapevine.libp2p.transport;
 
-/** Why a connection refused a stream of the remote. */
+/** Why a connection refused an inbound stream. */
 public enum StreamRefusal {
   /** Too many streams. */
   LIMIT,
-  /** Too many bytes of the connection are unread. */
+  /** The connection has too much unread data buffered. */
   BUFFER,
 }

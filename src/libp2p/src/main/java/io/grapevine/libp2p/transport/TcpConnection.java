@@ -7,7 +7,10 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
 
-/** A connected socket. It keeps its addresses, which a closed socket forgets. */
+/**
+ * A connected TCP socket. Its addresses are stored, so that they remain available after it is
+ * closed.
+ */
 record TcpConnection(Socket socket, InetSocketAddress local, InetSocketAddress remote)
     implements RawConnection {
   @Override

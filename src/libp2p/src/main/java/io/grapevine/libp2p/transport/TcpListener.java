@@ -16,10 +16,10 @@ public final class TcpListener implements AutoCloseable {
   private static final int BACKLOG = 256;
 
   /**
-   * After a failed accept (out of file descriptors, say) this long passes before the next, so that
-   * the failure does not spin.
+   * Delay after a failed accept (for example, when out of file descriptors), which prevents a busy
+   * loop.
    */
-  private static final Duration PAUSE = Duration.ofMillis(100);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(100);
 
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(1);
 
@@ -37,9 +37,9 @@ public final class TcpListener implements AutoCloseable {
   }
 
   /**
-   * Binds and starts to accept.
+   * Binds the address and starts accepting connections.
    *
-   * @param acceptor a callback that takes each socket and must return at once
+   * @param acceptor a callback that receives each accepted socket and must not block
    * @throws IOException if the address cannot be bound
    */
   public static TcpListener bind(InetSocketAddress address, Consumer<Socket> acceptor)
@@ -75,13 +75,16 @@ public final class TcpListener implements AutoCloseable {
       } catch (IOException e) {
         if (!socket.isClosed()) {
           LOG.warn("accepting a connection on {} failed: {}", socket, e.getMessage());
-          LockSupport.parkNanos(PAUSE.toNanos());
+          LockSupport.parkNanos(RETRY_DELAY.toNanos());
         }
       }
     }
   }
 
-  /** Returns when the port is free, which Java defers until the waiting thread has woken up. */
+  /**
+   * Closes the socket and waits for the accepting thread, because the JDK only frees the port once
+   * that thread has woken up.
+   */
   @Override
   public void close() {
     Sockets.closeQuietly(socket);

@@ -28,10 +28,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Turns a socket or a circuit into a {@link MuxConnection}: the key of the private network if there
- * is one, multistream-select to Noise, the Noise handshake, and Yamux, which is agreed on inside
- * the handshake or, if the remote does not know how, by multistream-select over the encrypted
- * channel. The whole has one deadline. The socket is closed if anything fails.
+ * Upgrades a socket or circuit to a {@link MuxConnection}. The steps are private network encryption
+ * (if there is a key), multistream-select, the Noise handshake, and Yamux. Yamux is negotiated
+ * within the handshake or, if the remote does not support that, by multistream-select over the
+ * encrypted channel. All steps share one deadline, and the socket is closed if any of them fails.
  */
 public final class Upgrader {
   private static final String YAMUX = "/yamux/1.0.0";
@@ -48,7 +48,7 @@ public final class Upgrader {
 
   /**
    * @param memory the budget that the connections share
-   * @param greeting the exchange that runs before Yamux with each peer that offers it, too
+   * @param greeting the exchange that runs before Yamux with each peer that also supports it
    */
   public Upgrader(
       NoiseIdentity identity,
@@ -56,7 +56,8 @@ public final class Upgrader {
       ConnectionTimes times,
       ByteBudget memory,
       Optional<Greeting> greeting) {
-    // Other implementations have no greeting, and would need a round trip to refuse AES-GCM.
+    // Offer AES-GCM only if a greeting is configured. Other libp2p implementations support neither
+    // feature, and their refusal of AES-GCM would cost an extra round trip.
     this(identity, random, times, memory, greeting, greeting.isPresent() && isAesAccelerated());
   }
 
@@ -80,8 +81,8 @@ public final class Upgrader {
   }
 
   /**
-   * That needs both C2 and instructions which a Raspberry Pi 4 lacks. Otherwise AES is the slower
-   * cipher.
+   * Whether AES is hardware-accelerated. This requires the C2 compiler and AES instructions, which
+   * a Raspberry Pi 4 lacks, for example. Without them, ChaCha20 is faster.
    */
   private static boolean isAesAccelerated() {
     try {
@@ -95,12 +96,13 @@ public final class Upgrader {
   }
 
   /**
-   * Upgrades a socket that this side connected. The connection is not started yet.
+   * Upgrades an outbound socket. The connection is not started yet.
    *
    * @param expected the peer that must answer; empty accepts any
    * @param key the key of the private network; empty if there is none
-   * @throws ForeignNetworkException if the remote has another key, or none
-   * @throws io.grapevine.libp2p.noise.NoiseException among others if another peer answers
+   * @throws ForeignNetworkException if the remote has a different key or no key
+   * @throws io.grapevine.libp2p.noise.NoiseException if the handshake fails, for example because a
+   *     different peer answers
    */
   public MuxConnection dialed(
       RawConnection socket,
@@ -128,7 +130,10 @@ public final class Upgrader {
         });
   }
 
-  /** With another network key the answer decrypts to noise instead of the multistream header. */
+  /**
+   * Negotiates the cipher. A malformed reply indicates a different network key, since the
+   * multistream header then decrypts to garbage.
+   */
   private NoiseCipher proposeSecurity(InputStream in, OutputStream out) throws IOException {
     try {
       List<String> ids = List.copyOf(ciphers.keySet());
@@ -139,10 +144,10 @@ public final class Upgrader {
   }
 
   /**
-   * Upgrades a socket that was accepted. The connection is not started yet.
+   * Upgrades an inbound socket. The connection is not started yet.
    *
    * @param keys the keys of the private network; empty if there is none
-   * @throws ForeignNetworkException if the remote has none of them
+   * @throws ForeignNetworkException if the remote has none of these keys
    */
   public MuxConnection accepted(
       RawConnection socket, List<PreSharedKey> keys, Duration timeout, ConnectionListener listener)
@@ -164,7 +169,7 @@ public final class Upgrader {
         });
   }
 
-  /** How the network key gets between a socket and what is sent over it. */
+  /** Wraps the socket in the private network's encryption, if there is any. */
   @FunctionalInterface
   private interface Protection {
     ProtectedSocket apply(DeadlineInput limited) throws IOException;
@@ -207,7 +212,7 @@ public final class Upgrader {
     }
   }
 
-  /** Runs the greeting if both sides chose it, and returns what was received behind it. */
+  /** Runs the greeting if both sides chose it, and returns any bytes received after it. */
   private byte[] greet(NoiseSocket channel, boolean outbound) throws IOException {
     if (greeting.isEmpty() || channel.noise().muxer().equals(Optional.of(YAMUX))) {
       return new byte[0];
@@ -220,7 +225,9 @@ public final class Upgrader {
     return streams.unread();
   }
 
-  /** Returns what was received behind the negotiation. */
+  /**
+   * Negotiates Yamux with multistream-select, and returns any bytes received after the negotiation.
+   */
   private static byte[] negotiateMuxer(NoiseSocket channel, boolean outbound) throws IOException {
     NoiseSocketStreams streams = new NoiseSocketStreams(channel);
     if (outbound) {
@@ -262,7 +269,7 @@ public final class Upgrader {
     }
   }
 
-  /** Writes a message of the handshake behind its length, in one piece. */
+  /** Writes a handshake message with its length prefix in a single write. */
   private static void writeMessage(OutputStream out, byte[] message) throws IOException {
     out.write(
         ByteBuffer.allocate(Short.BYTES + message.length)
@@ -273,8 +280,6 @@ public final class Upgrader {
 
   private static String require(Optional<String> agreed) throws IOException {
     return agreed.orElseThrow(
-        () ->
-            new IOException(
-                "remote speaks no protocol of ours for securing or sharing a connection"));
+        () -> new IOException("remote supports none of our security protocols or multiplexers"));
   }
 }

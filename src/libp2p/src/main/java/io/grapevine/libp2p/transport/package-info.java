@@ -1,11 +1,11 @@
 /**
- * From sockets to multiplexed streams: dials and accepts TCP, upgrades a socket
- * (multistream-select, Noise, Yamux), and drives the Yamux session of each connection with one
+ * Turns sockets into multiplexed streams. This package dials and accepts TCP connections, upgrades
+ * them (multistream-select, Noise, Yamux), and drives the Yamux session of each connection with one
  * reading and one writing virtual thread. Calls block and have deadlines.
  *
  * <p>The reading thread never writes, so two peers cannot block each other by both waiting to
- * write. Threads of applications never touch the socket, because interrupting a virtual thread
- * inside a socket call closes the socket, and with it all streams of the connection.
+ * write. Application threads never touch the socket, because interrupting a virtual thread inside a
+ * socket call closes the socket, and with it all streams of the connection.
  */
 @NullMarked
 package io.grapevine.libp2p.transport;

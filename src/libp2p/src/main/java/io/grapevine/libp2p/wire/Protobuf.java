@@ -15,8 +15,8 @@ public final class Protobuf {
   private Protobuf() {}
 
   /**
-   * Parses a message whose size the caller has limited. Unknown fields are discarded, since keeping
-   * them costs many times their size.
+   * Parses a message whose size the caller has limited. Unknown fields are discarded, since
+   * retaining them takes many times their encoded size in memory.
    *
    * @param encoded the encoded message, which must not change afterwards, because the byte strings
    *     of the result are views of it
@@ -49,11 +49,14 @@ public final class Protobuf {
     return value.toStringUtf8();
   }
 
-  /** Translates a failure of parsing bytes in memory, where only the input can be at fault. */
+  /**
+   * Converts a parse failure to a {@link MalformedException}. The data is in memory, so the cause
+   * can only be invalid input.
+   */
   public static MalformedException malformed(IOException failure) {
     return failure instanceof MalformedException malformed
         ? malformed
-        : new MalformedException("protobuf message is cut short or invalid", failure);
+        : new MalformedException("protobuf message is truncated or invalid", failure);
   }
 
   private static void checkSize(ByteString value, int limit) throws MalformedException {

@@ -4,20 +4,20 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
 
 /**
- * Memory that several sessions share, which limits each beyond its own limits. Both functions are
- * called for each frame and write: they must be quick and must not block.
+ * A memory budget that several sessions share, in addition to their own limits. Both functions are
+ * called for every frame and write, so they must be fast and must not block.
  *
- * @param room whether the session may hold so many bytes, unread and unsent ones together
- * @param pressure whether the session should slow its remote down: give no credit and take no
- *     streams. That may change at any time, so {@link YamuxSession#tick} asks again
+ * @param capacity tests whether the session may hold the given total of unread and unsent bytes
+ * @param pressure whether the session should apply backpressure by withholding credit and refusing
+ *     new streams. This may change at any time, so {@link YamuxSession#tick} checks it again
  */
-public record BufferBudget(LongPredicate room, BooleanSupplier pressure) {
+public record BufferBudget(LongPredicate capacity, BooleanSupplier pressure) {
 
   boolean allows(long bytes) {
-    return room.test(bytes);
+    return capacity.test(bytes);
   }
 
-  boolean pressed() {
+  boolean isUnderPressure() {
     return pressure.getAsBoolean();
   }
 }

@@ -1,15 +1,18 @@
 package io.grapevine.libp2p.yamux;
 
 /**
- * A queue of bytes: a ring that grows by doubling. An empty one keeps its array for what comes
- * next, up to a size, until {@link #trim} finds it unused. It has no limit of its own; callers
- * compare with theirs before they write.
+ * A byte queue backed by a ring buffer that grows by doubling. An empty queue retains a small array
+ * for reuse until {@link #trim} finds it unused. The queue is unbounded, so callers must enforce
+ * their limits before writing.
  */
 final class ByteQueue {
   private static final byte[] NOTHING = {};
   private static final int SMALLEST = 512;
 
-  /** So large an array is kept by a queue that runs empty: one data frame and a little more. */
+  /**
+   * Maximum size of the array that an empty queue retains, which is enough for one data frame with
+   * some slack.
+   */
   private static final int KEPT_WHEN_EMPTY = 32 * 1024;
 
   private byte[] ring = NOTHING;
@@ -40,7 +43,7 @@ final class ByteQueue {
     size += length;
   }
 
-  /** Moves up to {@code length} bytes out and returns how many. */
+  /** Removes up to {@code length} bytes into the target, and returns the number of bytes read. */
   int read(byte[] target, int offset, int length) {
     int count = Math.min(length, size);
     int first = Math.min(count, ring.length - head);
@@ -65,7 +68,7 @@ final class ByteQueue {
     }
   }
 
-  /** Gives the array back if the queue is empty and nothing was written since the last call. */
+  /** Releases the array if the queue is empty and nothing was written since the last call. */
   void trim() {
     if (!used && size == 0) {
       ring = NOTHING;

@@ -22,7 +22,7 @@ final class Frame {
   static final int FIN = 4;
   static final int RST = 8;
 
-  /** Codes of a GoAway. */
+  /** The error codes of a GoAway frame. */
   static final int NORMAL_END = 0;
 
   static final int PROTOCOL_ERROR = 1;

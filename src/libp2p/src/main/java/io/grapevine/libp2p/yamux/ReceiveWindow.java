@@ -1,88 +1,96 @@
 package io.grapevine.libp2p.yamux;
 
 /**
- * The receive window of one stream: how far the remote may send ahead of the reader. It starts at
- * the size that the specification fixes and doubles while it limits the stream, since a long and
- * fast path needs a window of bandwidth times delay. It limits the stream if the reader has read
- * everything, and at least a window in the last two turns. So slow streams and slow readers keep
- * the small window. It halves when the stream slows down, since all that a sender has queued is in
- * front of the other streams of the connection.
+ * The auto-tuned receive window of one stream, which limits how far the remote may send ahead of
+ * the reader. It starts at the size set by the specification and doubles while it is the
+ * bottleneck, because a long, fast path needs a window as large as its bandwidth-delay product. The
+ * window counts as the bottleneck if the reader has emptied the buffer and consumed at least a full
+ * window during the last two ticks. Slow streams and slow readers thus keep the small window. The
+ * window halves when the stream slows down, because all the data that a sender has queued delays
+ * the connection's other streams.
  *
- * <p>That queue also delays the credit for the opposite direction, so a download that begins beside
- * an upload would never seem busy enough to grow. It therefore {@linkplain #inherit inherits} the
- * size that the stream before it has reached.
+ * <p>Queued data also delays window updates for the opposite direction, so a download that starts
+ * during an upload would never appear busy enough to grow. A stream therefore {@linkplain #inherit
+ * inherits} the size that the previous stream reached.
  */
 final class ReceiveWindow {
-  private static final int GRACE_TURNS = 12;
+  private static final int GRACE_TICKS = 12;
 
   private int size = YamuxConfig.WINDOW_BYTES;
-  private long takenThisTurn;
-  private long takenLastTurn;
+  private long consumedThisTick;
+  private long consumedLastTick;
 
   /**
-   * The turns that an inherited size still has to prove itself, since its credit must travel first.
+   * Number of ticks for which an inherited window may not shrink, because the new credit needs time
+   * to reach the sender.
    */
-  private int turnsOfGrace;
+  private int graceTicks;
 
   int size() {
     return size;
   }
 
-  /** By how much it has grown, in bytes. */
+  /** Returns the number of bytes by which the window exceeds its initial size. */
   int growth() {
     return size - YamuxConfig.WINDOW_BYTES;
   }
 
-  /** The reader took bytes. */
-  void taken(int bytes) {
-    takenThisTurn += bytes;
+  /** Records that the reader has consumed the given number of bytes. */
+  void consumed(int bytes) {
+    consumedThisTick += bytes;
   }
 
-  /** A turn is over. */
-  void turn() {
-    takenLastTurn = takenThisTurn;
-    takenThisTurn = 0;
-    turnsOfGrace = Math.max(0, turnsOfGrace - 1);
+  /** Starts a new measurement interval. */
+  void tick() {
+    consumedLastTick = consumedThisTick;
+    consumedThisTick = 0;
+    graceTicks = Math.max(0, graceTicks - 1);
   }
 
-  /** Whether a window or more was taken in this turn and the last one. */
+  /** Whether at least a full window was consumed during the current and the previous tick. */
   boolean busy() {
-    return takenThisTurn + takenLastTurn >= size;
+    return consumedThisTick + consumedLastTick >= size;
   }
 
-  /** Whether it has grown, and less than half of it was taken in this turn and the last one. */
+  /**
+   * Whether the window has grown, but less than half of it was consumed during the current and the
+   * previous tick.
+   */
   boolean oversized() {
-    return growth() > 0 && turnsOfGrace == 0 && takenThisTurn + takenLastTurn < size / 2;
+    return growth() > 0 && graceTicks == 0 && consumedThisTick + consumedLastTick < size / 2;
   }
 
-  /** Halves, and returns the bytes that went. */
+  /** Halves the window and returns the number of bytes removed. */
   int shrink() {
     size /= 2;
     return size;
   }
 
-  /** Doubles, and returns the bytes that came on top. */
+  /** Doubles the window and returns the number of bytes added. */
   int grow() {
     int more = size;
     size += more;
     return more;
   }
 
-  /** Whether it has its first size, and half of that was taken in this turn and the last one. */
+  /**
+   * Whether the window has its initial size, and at least half of it was consumed during the
+   * current and the previous tick.
+   */
   boolean mayInherit() {
-    return growth() == 0 && takenThisTurn + takenLastTurn >= size / 2;
+    return growth() == 0 && consumedThisTick + consumedLastTick >= size / 2;
   }
 
-  /** Takes over the growth of a stream that has ended. */
+  /** Enlarges the window by the amount that a closed stream's window had grown. */
   void inherit(int growth) {
     size += growth;
-    turnsOfGrace = GRACE_TURNS;
+    graceTicks = GRACE_TICKS;
   }
 
   /**
-   * The credit that is worth an update. What is not reported is missing on the path, so a large
-   * window is renewed in small steps. One that is about to shrink collects the half that it will
-   * withhold.
+   * Returns the minimum credit for which a window update is sent. Unreported credit reduces
+   * throughput, so a large window is updated in small steps. A window shrinks by withholding
+   * credit, so an oversized window waits until half of its size has accumulated as credit.
    */
   int creditStep() {
     return oversized() ? size / 2 : Math.max(YamuxConfig.WINDOW_BYTES / 2, size / 16);

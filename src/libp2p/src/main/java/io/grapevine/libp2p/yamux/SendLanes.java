@@ -4,19 +4,23 @@ import java.util.ArrayDeque;
 import java.util.List;
 
 /**
- * What waits to be sent: session frames first (goodbye, pings, resets), then the control frames of
- * streams, then data, one frame per stream in turn. A stream is in each lane at most once and its
- * credit and flags add up while it waits, so the lanes are bounded by the number of streams.
+ * A session's send queues, in order of priority: session frames (GoAway, pings, resets), then
+ * stream control frames, then data, which is sent round-robin with one frame per stream. A stream
+ * appears in each queue at most once, and its credit and flags accumulate while it waits, so the
+ * queues are bounded by the number of streams.
  */
 final class SendLanes {
   /**
-   * Answers to pings that may wait; a remote that sends more while it does not read gets no answer
-   * to them.
+   * Maximum number of queued ping replies. If the remote keeps pinging without reading, further
+   * pings are not answered.
    */
   private static final int MAX_QUEUED_PONGS = 16;
 
-  /** A data frame waits for the next buffer rather than being cut below this. */
-  private static final int SMALLEST_CUT = 1024;
+  /**
+   * Minimum size in bytes of a data frame that is split to fill the buffer. Below this, the frame
+   * waits for the next buffer.
+   */
+  private static final int MIN_SPLIT_BYTES = 1024;
 
   private final YamuxConfig config;
   private final BufferBudget budget;
@@ -61,7 +65,7 @@ final class SendLanes {
     }
   }
 
-  /** Queues an RST; false if too many wait already. */
+  /** Queues an RST frame. Returns false if too many are already queued. */
   boolean reset(int id) {
     if (resets.size() >= config.maxQueuedResets()) {
       return false;
@@ -85,13 +89,13 @@ final class SendLanes {
   }
 
   /**
-   * Accepts up to {@code length} bytes, within the limits. After a short write an event reports
-   * when there is room again.
+   * Buffers up to {@code length} bytes, within the limits. After a partial write, an event signals
+   * when buffer space is available again.
    *
    * @param unreadBytes the number of received bytes that the session holds unread
    */
   int write(YamuxStream stream, byte[] source, int offset, int length, int unreadBytes) {
-    int count = Math.min(length, room(stream, unreadBytes));
+    int count = Math.min(length, writableBytes(stream, unreadBytes));
     stream.pending.write(source, offset, count);
     pendingBytes += count;
     if (count < length) {
@@ -104,19 +108,22 @@ final class SendLanes {
     return count;
   }
 
-  /** Under pressure a stream gets its guaranteed room alone, and none when memory is used up. */
-  private int room(YamuxStream stream, int unreadBytes) {
+  /**
+   * Returns how many bytes the stream may buffer. If memory is short, it only gets its guaranteed
+   * minimum, or nothing if the budget is exhausted.
+   */
+  private int writableBytes(YamuxStream stream, int unreadBytes) {
     int held = stream.pending.size();
     int shared = Math.max(0, config.maxPendingPerSession() - pendingBytes);
     int guaranteed = Math.max(0, config.minPendingPerStream() - held);
-    int room = Math.min(config.maxPendingPerStream() - held, Math.max(shared, guaranteed));
-    if (budget.allows(pendingBytes + unreadBytes + room)) {
-      return room;
+    int writable = Math.min(config.maxPendingPerStream() - held, Math.max(shared, guaranteed));
+    if (budget.allows(pendingBytes + unreadBytes + writable)) {
+      return writable;
     }
     return budget.allows(pendingBytes + unreadBytes + guaranteed) ? guaranteed : 0;
   }
 
-  /** Forgets what a stream had queued. */
+  /** Discards a stream's queued data, flags and credit. */
   void drop(YamuxStream stream) {
     pendingBytes -= stream.pending.size();
     stream.pending.clear();
@@ -133,10 +140,7 @@ final class SendLanes {
     ping = -1;
   }
 
-  /**
-   * Fills the target with whole frames, most urgent first, and returns the position behind the
-   * last.
-   */
+  /** Fills the target with complete frames in order of priority, and returns the end position. */
   int drain(byte[] target, int offset, int limit, List<YamuxStream> finSent) {
     int position = drainSession(target, offset, limit);
     position = drainControl(target, position, limit);
@@ -186,12 +190,12 @@ final class SendLanes {
       YamuxStream stream = ready.element();
       int sendable = sendable(stream);
       int count = Math.min(sendable, limit - position - Frame.HEADER_BYTES);
-      if (count < sendable && count < SMALLEST_CUT && position > offset) {
+      if (count < sendable && count < MIN_SPLIT_BYTES && position > offset) {
         return position;
       }
       ready.remove();
       stream.inReadyQueue = false;
-      // The end goes into a frame of its own: js-libp2p loses the body of a frame that carries FIN.
+      // Send FIN in a separate frame, because js-libp2p drops the body of a frame that carries FIN.
       boolean end = stream.finishing && !stream.finSent && stream.pending.isEmpty();
       if (stream.reset || (count == 0 && !end)) {
         continue;
@@ -218,11 +222,11 @@ final class SendLanes {
     return (int) Math.min(stream.pending.size(), allowed);
   }
 
-  /** Takes out the streams that waited for room and have some now. */
+  /** Emits an event for each blocked stream that has buffer space again. */
   void unblock(int unreadBytes, List<YamuxEvent> events) {
     for (int i = blocked.size(); i > 0; i--) {
       YamuxStream stream = blocked.remove();
-      if (!stream.reset && room(stream, unreadBytes) == 0) {
+      if (!stream.reset && writableBytes(stream, unreadBytes) == 0) {
         blocked.add(stream);
       } else {
         stream.inBlockedQueue = false;

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The open streams of a session, their ids and their numbers against the limits. */
+/** Tracks a session's open streams, allocates their ids and enforces the stream limits. */
 final class StreamTable {
   private static final int FIRST_DIALER_ID = 1;
   private static final int FIRST_LISTENER_ID = 2;
@@ -22,14 +22,17 @@ final class StreamTable {
   /** Bytes by which the windows of open streams have grown. */
   private int windowGrowth;
 
-  /** The growth of the latest stream that ended with some, until another one inherits it. */
+  /**
+   * The window growth of the last closed stream whose window had grown. Cleared when another stream
+   * inherits it.
+   */
   private int formerGrowth;
 
   StreamTable(boolean dialer, YamuxConfig config) {
     this(dialer, config, dialer ? FIRST_DIALER_ID : FIRST_LISTENER_ID);
   }
 
-  /** A table whose side has used the ids below {@code nextId}. */
+  /** Creates a table whose next outbound stream id is {@code nextId}. */
   StreamTable(boolean dialer, YamuxConfig config, int nextId) {
     this.config = config;
     this.dialer = dialer;
@@ -52,7 +55,9 @@ final class StreamTable {
     return streams.get(stream.id()) == stream;
   }
 
-  /** Whether this side has ids and room for a further stream. */
+  /**
+   * Returns whether another outbound stream can be opened, given the remaining ids and the limits.
+   */
   OpenState openState() {
     if (nextId < 0) {
       return OpenState.EXHAUSTED;
@@ -63,7 +68,7 @@ final class StreamTable {
     return full ? OpenState.FULL : OpenState.READY;
   }
 
-  /** Opens a stream; only in the state {@link OpenState#READY}. */
+  /** Opens a stream. The state must be {@link OpenState#READY}. */
   YamuxStream open(YamuxSession session) {
     YamuxStream stream = new YamuxStream(session, nextId, true);
     nextId += 2;
@@ -72,13 +77,16 @@ final class StreamTable {
     return stream;
   }
 
-  /** Takes note of an id that the remote used; false if there is no room for a stream of it. */
-  boolean hasRoomFor(int id) {
+  /**
+   * Records a stream id used by the remote, and returns whether the limits allow another inbound
+   * stream.
+   */
+  boolean hasCapacityFor(int id) {
     highestRemoteId = Integer.compareUnsigned(id, highestRemoteId) > 0 ? id : highestRemoteId;
     return inbound < config.maxInboundStreams() && unacceptedInbound < config.maxUnacknowledged();
   }
 
-  /** Adds a stream of the remote. */
+  /** Adds an inbound stream. */
   YamuxStream accept(YamuxSession session, int id) {
     YamuxStream stream = new YamuxStream(session, id, false);
     streams.put(id, stream);
@@ -87,12 +95,12 @@ final class StreamTable {
     return stream;
   }
 
-  /** This side has agreed to serve a stream. */
+  /** Records that this side has acknowledged an inbound stream. */
   void acknowledgedInbound() {
     unacceptedInbound--;
   }
 
-  /** The remote has agreed to serve a stream; repeating it does no harm. */
+  /** Records that the remote has acknowledged an outbound stream. Idempotent. */
   void acknowledgedOutbound(YamuxStream stream) {
     if (stream.outbound() && !stream.acknowledged) {
       stream.acknowledged = true;
@@ -101,9 +109,10 @@ final class StreamTable {
   }
 
   /**
-   * Doubles the window of a stream that it limits, if there is room. Half of what a session may
-   * leave unread stays for windows that have not grown. Halves a window that is too large. Call it
-   * when credit is due, of which a shrinking window withholds its half.
+   * Doubles a stream's window if it is the bottleneck, or halves it if it is oversized. Total
+   * growth is capped at half of the session's unread limit, which leaves the other half for windows
+   * of the initial size. Call this when a window update is due, because a window shrinks by
+   * withholding credit from that update.
    *
    * @return the number of bytes by which the window grew; negative if it shrank
    */
@@ -124,10 +133,10 @@ final class StreamTable {
       formerGrowth = 0;
       return window.growth();
     }
-    boolean room =
+    boolean canGrow =
         window.size() <= config.maxReceiveWindow() / 2
             && windowGrowth + window.size() <= config.maxUnreadPerSession() / 2;
-    if (!room || !window.busy() || !stream.received.isEmpty() || !holds(stream)) {
+    if (!canGrow || !window.busy() || !stream.received.isEmpty() || !holds(stream)) {
       return 0;
     }
     windowGrowth += window.size();

@@ -2,25 +2,26 @@ package io.grapevine.libp2p.yamux;
 
 /**
  * Limits of one session. A receive window starts at {@link #WINDOW_BYTES}, which the specification
- * fixes.
+ * prescribes.
  *
  * @param maxInboundStreams the maximum number of streams that the remote may have open; a further
  *     SYN is answered with RST
  * @param maxOutboundStreams the maximum number of streams that this side may have open
- * @param maxUnacknowledged the maximum number of streams of one direction that may wait for their
- *     acknowledgement (the specification's backlog)
- * @param maxFrameBody the largest data frame sent, in bytes; small enough that streams take turns
- *     within one encrypted frame
- * @param maxPendingPerStream the maximum number of bytes that a stream may hold back for sending
- * @param maxPendingPerSession the maximum number of bytes that all streams together may hold back;
- *     past it each still gets {@code minPendingPerStream}
- * @param minPendingPerStream the room that a stream has even if others use up the session's
+ * @param maxUnacknowledged the maximum number of unacknowledged streams in each direction (the
+ *     specification's backlog)
+ * @param maxFrameBody the largest data frame sent, in bytes; small enough that several streams can
+ *     share one encrypted message
+ * @param maxPendingPerStream the maximum number of bytes that a stream may buffer for sending
+ * @param maxPendingPerSession the maximum number of bytes that all streams together may buffer for
+ *     sending; once this is reached, each stream still gets {@code minPendingPerStream}
+ * @param minPendingPerStream the send buffer size in bytes that each stream is guaranteed, even if
+ *     the session's limit is reached
  * @param maxReceiveWindow the size to which the window of a stream may grow, in bytes: with a round
- *     trip of 50 ms, 4 MiB let 80 MiB a second pass
+ *     trip of 50 ms, 4 MiB allow 80 MiB/s
  * @param maxUnreadPerSession the maximum number of received bytes that all streams together may
- *     hold unread; the stream that passes it is reset
+ *     hold unread; the stream that exceeds it is reset
  * @param maxQueuedResets the maximum number of RST frames waiting to be sent; a remote that causes
- *     more without reading them breaks the protocol
+ *     more without reading them violates the protocol
  */
 public record YamuxConfig(
     int maxInboundStreams,
@@ -33,7 +34,10 @@ public record YamuxConfig(
     int maxReceiveWindow,
     int maxUnreadPerSession,
     int maxQueuedResets) {
-  /** What each side may send on a new stream before the first window update, in bytes. */
+  /**
+   * The initial window: the number of bytes that each side may send on a new stream before the
+   * first window update.
+   */
   public static final int WINDOW_BYTES = 256 * 1024;
 
   /** Limits for a coordinating peer: many short streams, few bulk transfers. */

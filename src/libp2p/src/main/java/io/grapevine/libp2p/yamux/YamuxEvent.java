@@ -8,41 +8,39 @@ public sealed interface YamuxEvent {
    */
   record Opened(YamuxStream stream) implements YamuxEvent {}
 
-  /**
-   * A read of this stream may now succeed, because bytes or the end of the remote's direction
-   * arrived.
-   */
+  /** A read from this stream may now succeed, because data or a FIN has arrived. */
   record Received(YamuxStream stream) implements YamuxEvent {}
 
-  /** A write that found too little room may now succeed. */
+  /** Buffer space is available again after a partial write. */
   record Writeable(YamuxStream stream) implements YamuxEvent {}
 
   /**
-   * The remote reset the stream, or {@code overrun} says that the session did, because too many
-   * bytes were unread.
+   * The stream was reset. If {@code overrun} is true, this session reset it because too many bytes
+   * were unread.
    */
   record Reset(YamuxStream stream, boolean overrun) implements YamuxEvent {}
 
   /**
-   * Both directions ended in order and the last frame is out; bytes that were received can still be
+   * Both sides have closed the stream and the last frame has been sent. Buffered input can still be
    * read.
    */
   record Finished(YamuxStream stream) implements YamuxEvent {}
 
   /**
-   * A stream of the remote was refused, for its number or, if {@code pressed}, because the remote's
-   * streams hold too many bytes already.
+   * An inbound stream was refused, because of memory pressure if {@code underPressure} is true, and
+   * otherwise because of the stream limit.
    */
-  record Refused(boolean pressed) implements YamuxEvent {}
+  record Refused(boolean underPressure) implements YamuxEvent {}
 
   /** The answer to our ping. */
   record Pong() implements YamuxEvent {}
 
-  /** The remote opens and accepts no further streams; code 0 is an orderly end. */
+  /** The remote will not open or accept any more streams. Code 0 indicates a normal shutdown. */
   record GoAway(long code) implements YamuxEvent {}
 
   /**
-   * The remote broke the protocol. The session is over; what it still has to send is one GoAway.
+   * The remote violated the protocol. The session has ended, and only a GoAway frame remains to be
+   * sent.
    */
   record Violation(String description) implements YamuxEvent {}
 }

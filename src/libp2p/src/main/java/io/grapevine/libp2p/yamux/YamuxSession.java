@@ -10,9 +10,10 @@ import org.jspecify.annotations.Nullable;
  * One side of a Yamux connection, which multiplexes many streams over one byte stream.
  *
  * <p>The hard part of multiplexing is head-of-line blocking: a stream whose reader is slow must not
- * stop the others. So the session always takes what arrives and buffers it for its stream, and
+ * stop the others. So the session always accepts incoming data and buffers it for its stream, and
  * credit-based flow control keeps these buffers small. A sender may have only one receive window of
- * bytes outstanding, and gets new credit only when the application at the other end has read them.
+ * bytes outstanding, and gets new credit only when the application at the other end has read those
+ * bytes.
  *
  * <p>For example, the remote sends a result of 1 MiB on stream 1, and a bid on stream 3:
  *
@@ -26,19 +27,23 @@ import org.jspecify.annotations.Nullable;
  * </ol>
  *
  * <p>Credit alone does not bound memory, because the remote may open a thousand streams. So {@link
- * YamuxConfig} also limits the bytes of a session, and a {@link BufferBudget} those of all sessions
- * together. While that budget is under pressure, the session refuses new streams and withholds
- * credit. A stream whose bytes would exceed a limit is reset, and the others go on. A remote that
- * sends beyond its credit violates the protocol, which ends the whole session.
+ * YamuxConfig} also limits the bytes buffered per session, and a {@link BufferBudget} limits the
+ * total across all sessions. While that budget is under pressure, the session refuses new streams
+ * and withholds credit. A stream whose bytes would exceed a limit is reset, and the others
+ * continue. A remote that sends beyond its credit violates the protocol, which ends the whole
+ * session.
  *
  * <p>The session does no I/O. {@link #receive} turns bytes from the remote into events, and {@link
- * #drain} turns what is queued into bytes: control frames first, then data from the streams in
+ * #drain} serialises the queued frames: control frames first, then data from the streams in
  * round-robin order. All other methods only change state. So the caller decides when to send, and
- * many small writes leave in one buffer. The class is not thread-safe.
+ * many small writes are sent in one buffer. The class is not thread-safe.
  */
 public final class YamuxSession {
-  /** Bytes that stay readable after the remote has closed the connection. No budget counts them. */
-  static final int MAX_LEFT_BEHIND = YamuxConfig.WINDOW_BYTES;
+  /**
+   * Maximum number of unread bytes retained after the remote has closed the connection. They are
+   * not charged to any budget.
+   */
+  static final int MAX_RETAINED_BYTES = YamuxConfig.WINDOW_BYTES;
 
   private final YamuxConfig config;
   private final BufferBudget budget;
@@ -64,10 +69,10 @@ public final class YamuxSession {
   private boolean goAwayReceived;
   private boolean broken;
 
-  /** Streams wait for credit that was held back under pressure. */
+  /** Whether window updates were withheld because of memory pressure. */
   private boolean creditHeldBack;
 
-  /** A session that shares its memory with others. */
+  /** Creates a session that shares a memory budget with other sessions. */
   public YamuxSession(boolean dialer, YamuxConfig config, BufferBudget budget) {
     this.config = config;
     this.budget = budget;
@@ -76,8 +81,8 @@ public final class YamuxSession {
   }
 
   /**
-   * Takes bytes from the remote, cut anywhere. After a {@link YamuxEvent.Violation} nothing is
-   * taken any more.
+   * Processes bytes from the remote, which may be split at any point. All input is ignored after a
+   * {@link YamuxEvent.Violation}.
    */
   public List<YamuxEvent> receive(byte[] source, int offset, int length) {
     int position = offset;
@@ -116,7 +121,7 @@ public final class YamuxSession {
     flags = Frame.flags(header, 0);
     target = null;
     if (Frame.version(header, 0) != 0) {
-      violation("version " + Frame.version(header, 0));
+      violation("unsupported version " + Frame.version(header, 0));
       return 0;
     }
     switch (type) {
@@ -127,7 +132,7 @@ public final class YamuxSession {
         goAwayReceived = true;
         events.add(new YamuxEvent.GoAway(length));
       }
-      default -> violation("frame type " + type);
+      default -> violation("unknown frame type " + type);
     }
     return type == Frame.DATA && !broken ? length : 0;
   }
@@ -138,7 +143,7 @@ public final class YamuxSession {
 
   private void dataHeader(int id, long length) {
     if (length > (has(Frame.SYN) ? YamuxConfig.WINDOW_BYTES : config.maxReceiveWindow())) {
-      violation("data frame of " + length + " bytes");
+      violation("oversized data frame of " + length + " bytes");
       return;
     }
     YamuxStream stream = streamOfFrame(id);
@@ -146,7 +151,8 @@ public final class YamuxSession {
       return;
     }
     if (length > stream.receiveCredit) {
-      violation("%s bytes where %s fit the window".formatted(length, stream.receiveCredit));
+      violation(
+          "%s bytes exceed the remaining window of %s".formatted(length, stream.receiveCredit));
       return;
     }
     if (stream.finReceived && length > 0) {
@@ -164,7 +170,7 @@ public final class YamuxSession {
       return;
     }
     if (!stream.addSendCredit(credit)) {
-      violation("window of stream " + id + " passes 32 bits");
+      violation("window of stream " + id + " exceeds 32 bits");
       return;
     }
     if (!stream.pending.isEmpty()) {
@@ -182,10 +188,13 @@ public final class YamuxSession {
     }
   }
 
-  /** The stream of a frame, which the frame opens if it carries SYN; null if it is not served. */
+  /**
+   * Returns the stream that a frame belongs to, opening it if the frame carries SYN. Returns null
+   * if the stream is unknown or refused.
+   */
   private @Nullable YamuxStream streamOfFrame(int id) {
     if (id == Frame.SESSION_ID) {
-      violation("stream frame for the session");
+      violation("stream frame with stream id 0");
       return null;
     }
     YamuxStream stream = streams.find(id);
@@ -211,14 +220,14 @@ public final class YamuxSession {
   }
 
   private @Nullable YamuxStream accept(int id) {
-    boolean hasRoom = streams.hasRoomFor(id);
+    boolean hasCapacity = streams.hasCapacityFor(id);
     if (goAwaySent) {
-      // No limit was in the way: the remote could not know of the GoAway yet.
+      // Not reported as a refusal: the remote just had not received our GoAway yet.
       queueReset(id);
       return null;
     }
-    if (!hasRoom || budget.pressed()) {
-      events.add(new YamuxEvent.Refused(hasRoom));
+    if (!hasCapacity || budget.isUnderPressure()) {
+      events.add(new YamuxEvent.Refused(hasCapacity));
       queueReset(id);
       return null;
     }
@@ -243,7 +252,7 @@ public final class YamuxSession {
     events.add(new YamuxEvent.Received(stream));
   }
 
-  /** Applies the flags that take effect behind the body. */
+  /** Applies the RST and FIN flags, which take effect after the frame's body. */
   private void frameEnded() {
     YamuxStream stream = target;
     target = null;
@@ -264,11 +273,12 @@ public final class YamuxSession {
   }
 
   /**
-   * Fills the target with whole frames: control first, then data, streams in turn.
+   * Fills the target with complete frames: control frames first, then stream data in round-robin
+   * order.
    *
-   * @param events the list that receives events for the streams that have room again or are
+   * @param events the list that receives events for the streams that are writable again or are
    *     finished
-   * @return the position behind the last byte; {@code offset} if there is nothing to send
+   * @return the position after the last byte; {@code offset} if there is nothing to send
    */
   public int drain(byte[] target, int offset, int limit, List<YamuxEvent> events) {
     int position = lanes.drain(target, offset, limit, finSent);
@@ -283,7 +293,7 @@ public final class YamuxSession {
     return position;
   }
 
-  /** Whether {@link #drain} would write anything, save data that waits for credit. */
+  /** Whether {@link #drain} has frames to write. Data that is waiting for credit does not count. */
   public boolean hasOutput() {
     return !lanes.isEmpty();
   }
@@ -297,7 +307,8 @@ public final class YamuxSession {
   }
 
   /**
-   * Opens a stream, if {@link #openState} is ready. The remote learns of it with the first flush.
+   * Opens a stream, if {@link #openState} is ready. The remote is not notified until the first
+   * flush.
    */
   public Optional<YamuxStream> open() {
     if (openState() != OpenState.READY) {
@@ -317,29 +328,34 @@ public final class YamuxSession {
   }
 
   /**
-   * Gives credit that was held back, and room to streams that wait for it, if there is no pressure
-   * any more. Gives back the buffers of streams that rest. To be called some times a second: from
-   * one turn to the next it is seen how busy a stream is.
+   * Performs periodic work. It sends withheld credit and unblocks writers once memory pressure has
+   * eased, and releases the buffers of idle streams. Call it several times per second, because the
+   * interval between calls is also used to measure each stream's throughput.
    *
-   * @param events the list that receives events for the streams that have room again
+   * @param events the list that receives events for the streams that are writable again
    */
   public void tick(List<YamuxEvent> events) {
-    streams.all().forEach(YamuxStream::turn);
-    if (creditHeldBack && !budget.pressed()) {
+    streams.all().forEach(YamuxStream::tick);
+    if (creditHeldBack && !budget.isUnderPressure()) {
       creditHeldBack = false;
       streams.all().forEach(this::creditIfDue);
     }
     lanes.unblock(unreadBytes, events);
   }
 
-  /** The stream that holds the most bytes, unread and unsent ones; empty if none holds any. */
+  /**
+   * Returns the stream with the most buffered bytes (unread plus unsent), or empty if no stream has
+   * buffered data.
+   */
   public Optional<YamuxStream> largest() {
     return streams.all().stream()
         .filter(stream -> stream.heldBytes() > 0)
         .max(Comparator.comparingInt(YamuxStream::heldBytes));
   }
 
-  /** Says that this side opens and accepts no further streams; open ones may continue. */
+  /**
+   * Queues a GoAway: this side will not open or accept any more streams. Existing streams continue.
+   */
   public void goAway() {
     if (!goAwaySent) {
       goAwaySent = true;
@@ -347,12 +363,12 @@ public final class YamuxSession {
     }
   }
 
-  /** Open streams of both directions. */
+  /** Returns the number of open inbound and outbound streams. */
   public int streamCount() {
     return streams.size();
   }
 
-  /** Bytes that streams hold back for sending. */
+  /** Returns the number of bytes buffered for sending. */
   public int pendingBytes() {
     return lanes.pendingBytes();
   }
@@ -363,8 +379,8 @@ public final class YamuxSession {
   }
 
   /**
-   * Ends the session because the connection has ended: resets all streams and drops what is unsent
-   * and unread.
+   * Ends the session because the connection has ended: resets all streams and discards all unsent
+   * and unread data.
    */
   public void abandon() {
     broken = true;
@@ -373,15 +389,16 @@ public final class YamuxSession {
   }
 
   /**
-   * Ends the session because the remote has closed the connection. What the remote had sent can
-   * still be read, up to {@value #MAX_LEFT_BEHIND} bytes, the oldest streams first.
+   * Ends the session because the remote has closed the connection. Up to {@value
+   * #MAX_RETAINED_BYTES} bytes of received data remain readable, with priority for the oldest
+   * streams.
    */
-  public void outlive() {
+  public void closeRetainingInput() {
     int kept = 0;
     for (YamuxStream stream : streams.all()) {
-      if (kept + stream.available() <= MAX_LEFT_BEHIND) {
+      if (kept + stream.available() <= MAX_RETAINED_BYTES) {
         kept += stream.available();
-        stream.leftBehind = true;
+        stream.retainsInput = true;
       }
     }
     abandon();
@@ -410,14 +427,14 @@ public final class YamuxSession {
   void consumed(YamuxStream stream, int bytes) {
     unreadBytes -= bytes;
     stream.unreportedCredit += bytes;
-    stream.window.taken(bytes);
+    stream.window.consumed(bytes);
     creditIfDue(stream);
   }
 
   private void creditIfDue(YamuxStream stream) {
     boolean due = stream.unreportedCredit >= stream.window.creditStep();
     if (due && !stream.finReceived && !stream.reset) {
-      if (budget.pressed()) {
+      if (budget.isUnderPressure()) {
         creditHeldBack = true;
       } else {
         stream.unreportedCredit += streams.resize(stream);
@@ -442,14 +459,14 @@ public final class YamuxSession {
 
   private void queueReset(int id) {
     if (!lanes.reset(id)) {
-      violation("remote causes resets without reading them");
+      violation("remote keeps causing stream resets without reading them");
     }
   }
 
   /** Marks a stream as reset and releases its bytes. */
   private void release(YamuxStream stream) {
     stream.reset = true;
-    if (!stream.leftBehind) {
+    if (!stream.retainsInput) {
       dropReceived(stream);
     }
     lanes.drop(stream);

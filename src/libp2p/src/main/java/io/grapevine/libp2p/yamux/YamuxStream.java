@@ -1,17 +1,17 @@
 package io.grapevine.libp2p.yamux;
 
 /**
- * One stream of a {@link YamuxSession}. All calls belong to the thread that currently drives the
- * session; they change state and queue frames but send nothing.
+ * One stream of a {@link YamuxSession}. Methods must be called by the thread that currently drives
+ * the session. They change state and queue frames, but do no I/O.
  */
 public final class YamuxStream {
-  /** {@link #read} found nothing yet. */
+  /** Returned by {@link #read} if no data is available yet. */
   public static final int NOTHING_YET = 0;
 
-  /** {@link #read} found the end of the remote's direction. */
+  /** Returned by {@link #read} at the end of the stream. */
   public static final int END = -1;
 
-  /** The sum of window updates may not pass this (32 bits). */
+  /** Maximum send credit, which must fit in 32 bits. */
   private static final long MAX_CREDIT = 0xffff_ffffL;
 
   private final YamuxSession session;
@@ -27,7 +27,10 @@ public final class YamuxStream {
   long sendCredit = YamuxConfig.WINDOW_BYTES;
   int receiveCredit = YamuxConfig.WINDOW_BYTES;
 
-  /** Bytes that the application consumed, or the window grew by, and the remote does not know. */
+  /**
+   * Credit not yet sent to the remote: bytes that the application has consumed, plus any window
+   * growth.
+   */
   int unreportedCredit;
 
   final ReceiveWindow window = new ReceiveWindow();
@@ -39,10 +42,12 @@ public final class YamuxStream {
   boolean reset;
   boolean discarding;
 
-  /** Whether the remote has closed the connection and its bytes can still be read. */
-  boolean leftBehind;
+  /** Whether the buffered input stays readable although the remote has closed the connection. */
+  boolean retainsInput;
 
-  /** Whether the stream is in the session's queues, since it may be in each once only. */
+  /**
+   * Flags for membership in the session's queues, which prevent the stream from being queued twice.
+   */
   boolean inControlQueue;
 
   boolean inReadyQueue;
@@ -64,29 +69,29 @@ public final class YamuxStream {
   }
 
   /**
-   * Whether either side reset the stream, or the session broke. Nothing can be written then, and
-   * only bytes can be read that came before the remote closed the connection.
+   * Whether either side has reset the stream, or the session has failed. The stream is then no
+   * longer writable. Buffered input stays readable only if the remote closed the connection.
    */
   public boolean isReset() {
     return reset;
   }
 
-  /** Whether the remote has ended its direction; received bytes may still be unread. */
+  /** Whether the remote has closed its write side. There may still be unread data. */
   public boolean remoteFinished() {
     return finReceived;
   }
 
-  /** Whether the remote ended its direction before it closed the connection. */
+  /** Whether the remote sent a FIN on this stream before it closed the connection. */
   public boolean endedInOrder() {
-    return finReceived && leftBehind;
+    return finReceived && retainsInput;
   }
 
-  /** Whether our direction was ended by {@link #finish}. */
+  /** Whether {@link #finish} has closed the write side. */
   public boolean finishing() {
     return finishing;
   }
 
-  /** Agrees to serve an inbound stream: the next frame sent on it acknowledges it. */
+  /** Accepts an inbound stream. The ACK is sent with the stream's next frame. */
   public void accept() {
     if (!outbound && !acknowledged && !reset) {
       acknowledged = true;
@@ -96,7 +101,7 @@ public final class YamuxStream {
   }
 
   /**
-   * Takes received bytes out and credits the remote for them.
+   * Reads buffered input and grants the remote credit for it.
    *
    * @return the number of bytes, {@link #NOTHING_YET} or {@link #END}
    */
@@ -115,10 +120,10 @@ public final class YamuxStream {
   }
 
   /**
-   * Queues bytes for sending, up to the room that is left. They are sent at {@link #flush} or when
-   * the buffer is full.
+   * Queues as many bytes as fit in the send buffer. They are sent on {@link #flush} or when the
+   * buffer is full.
    *
-   * @return how many bytes were taken; after fewer than {@code length} a {@link
+   * @return the number of bytes accepted; if it is less than {@code length}, a {@link
    *     YamuxEvent.Writeable} will follow
    */
   public int write(byte[] source, int offset, int length) {
@@ -128,17 +133,14 @@ public final class YamuxStream {
     return session.write(this, source, offset, length);
   }
 
-  /**
-   * Makes everything written so far, and the opening or acknowledgement of the stream, ready to be
-   * sent.
-   */
+  /** Marks the buffered data, and any pending SYN or ACK, as ready to send. */
   public void flush() {
     if (!reset) {
       session.flush(this);
     }
   }
 
-  /** Ends our direction after what was written. */
+  /** Closes the write side after the buffered data has been sent. */
   public void finish() {
     if (!finishing && !reset) {
       finishing = true;
@@ -146,7 +148,10 @@ public final class YamuxStream {
     }
   }
 
-  /** Drops what is received from now on, without credit: for a stream whose application is done. */
+  /**
+   * Discards buffered and future input without granting credit. Used when the application is done
+   * with the stream.
+   */
   public void discardInput() {
     if (!discarding) {
       discarding = true;
@@ -154,7 +159,7 @@ public final class YamuxStream {
     }
   }
 
-  /** Ends both directions at once. */
+  /** Aborts both directions immediately. */
   public void reset() {
     if (!reset) {
       session.resetLocally(this);
@@ -163,8 +168,8 @@ public final class YamuxStream {
     }
   }
 
-  void turn() {
-    window.turn();
+  void tick() {
+    window.tick();
     received.trim();
     pending.trim();
   }
@@ -173,7 +178,7 @@ public final class YamuxStream {
     return received.size() + pending.size();
   }
 
-  /** Adds to the send window; false if the remote overflows it. */
+  /** Adds to the send window. Returns false if the remote's update would overflow it. */
   boolean addSendCredit(long bytes) {
     sendCredit += bytes;
     return sendCredit <= MAX_CREDIT;

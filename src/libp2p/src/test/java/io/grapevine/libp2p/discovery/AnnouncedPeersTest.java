@@ -161,7 +161,7 @@ class AnnouncedPeersTest {
   @Test
   void silentPeerIsNotDialled() {
     hear(at(1, ECHO));
-    pass(Source.ANNOUNCED.life());
+    pass(Source.ANNOUNCED.ttl());
     assertThat(due(ECHO_ONLY)).isEmpty();
   }
 

@@ -78,7 +78,7 @@ class DialTableTest {
 
     pass(MAX);
     assertThat(due()).containsExactly(to(2));
-    pass(DialTable.FOREIGN_PAUSE);
+    pass(DialTable.FOREIGN_BACKOFF);
     table.offer(at(1, Source.MDNS), now);
     assertThat(due()).containsExactly(to(1));
   }
@@ -221,7 +221,7 @@ class DialTableTest {
   void candidatesThatAreNoLongerOfferedAreRemoved() {
     table.offer(at(1, Source.DNS), now);
     table.offer(at(2, Source.BOOTSTRAP), now);
-    pass(Source.DNS.life().plusSeconds(1));
+    pass(Source.DNS.ttl().plusSeconds(1));
     assertThat(due()).containsExactly(to(2));
   }
 

@@ -154,8 +154,9 @@ class DiscoveryTest {
     Host there = host();
     there.connect(here.addresses().getFirst(), Duration.ofSeconds(5));
     Discovery discovery = discover(here);
-    await().until(() -> discovery.connected(Map.of()).places().containsAll(there.addresses()));
-    assertThat(discovery.connected(Map.of()).places()).containsAll(here.addresses());
+    await()
+        .until(() -> discovery.connected(Map.of()).knownAddresses().containsAll(there.addresses()));
+    assertThat(discovery.connected(Map.of()).knownAddresses()).containsAll(here.addresses());
     assertThat(discovery.connected(Map.of()).peers()).containsOnlyKeys(there.peerId());
   }
 

@@ -136,7 +136,7 @@ class DnsAddrTest {
     Multiaddr half = address("/dnsaddr/peers.example/tcp/4001");
     assertThatIllegalArgumentException()
         .isThrownBy(() -> new DiscoveryConfig(List.of(half), false, 20))
-        .withMessageContaining("nor /dnsaddr");
+        .withMessageContaining("or /dnsaddr optionally");
     assertThat(
             new DiscoveryConfig(List.of(address("/dnsaddr/peers.example")), false, 20).bootstrap())
         .hasSize(1);

@@ -99,7 +99,7 @@ class RpcCodecTest {
         RpcDecoder.decode(prefix, LIMITS);
         readable++;
       } catch (MalformedException expected) {
-        assertThat(expected).hasMessageContaining("cut short");
+        assertThat(expected).hasMessageContaining("truncated");
       }
     }
     // Only before a field of the RPC itself: the start, the message and the control.

@@ -77,7 +77,7 @@ class DialPolicyTest {
     for (int host = 0; host < 250; host++) {
       dialled += permits(peer(), "198.51.100." + host, 22) ? 1 : 0;
     }
-    assertThat(dialled).isEqualTo(DialPolicy.STRANGERS_PER_MINUTE);
+    assertThat(dialled).isEqualTo(DialPolicy.NEW_DESTINATIONS_PER_MINUTE);
   }
 
   @Test

@@ -29,7 +29,7 @@ class DuplicateIdentityTest {
     Host later = withKey();
 
     assertThatThrownBy(() -> later.connect(earlier.addresses().getFirst(), SOON))
-        .hasMessageContaining("is this peer itself");
+        .hasMessageContaining("is this peer's own address");
 
     assertThat(later.duplicate()).succeedsWithin(SOON).asString().contains("127.0.0.1");
     assertThat(earlier.duplicate()).isNotDone();

@@ -83,7 +83,7 @@ class RelayTest {
         .untilAsserted(
             () -> {
               assertThatThrownBy(() -> echo(alice, bob, HELLO))
-                  .hasMessageContaining("no relay reaches it");
+                  .hasMessageContaining("no relay can reach it");
               assertThat(reach(alice, bob).kind()).isEqualTo(Reachability.Kind.UNREACHABLE);
             });
   }
@@ -187,7 +187,7 @@ class RelayTest {
     HopMessage toBob = RelayMessage.hopConnect(bob.peerId());
     assertThatThrownBy(() -> ask(mallory, relay, toBob)).hasMessageContaining("not connected");
     assertThatThrownBy(() -> ask(mallory, relay, RelayMessage.hop(RelayMessage.HOP_CONNECT)))
-        .hasMessageContaining("cannot read");
+        .hasMessageContaining("could not parse");
 
     ask(bob, relay, RelayMessage.hop(RelayMessage.HOP_RESERVE)).close();
     List<Stream> circuits = new ArrayList<>();
@@ -203,7 +203,7 @@ class RelayTest {
 
   private static Stream ask(Host from, Host relay, HopMessage request) throws IOException {
     Stream stream = from.open(relay.peerId(), List.of(RelayMessage.HOP_ID), SOON);
-    RelayMessage.ask(stream, request, Deadline.after(SOON));
+    RelayMessage.request(stream, request, Deadline.after(SOON));
     return stream;
   }
 

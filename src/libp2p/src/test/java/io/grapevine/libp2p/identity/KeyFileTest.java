@@ -104,7 +104,7 @@ class KeyFileTest {
       Path file = write(content);
       assertThatThrownBy(() -> KeyFile.loadOrCreate(file))
           .isInstanceOf(KeyFileException.class)
-          .hasMessageContaining("is broken")
+          .hasMessageContaining("is corrupt")
           .hasMessageContaining("Restore it from a backup, or move it away");
       assertThat(Files.readAllBytes(file)).isEqualTo(content);
     }

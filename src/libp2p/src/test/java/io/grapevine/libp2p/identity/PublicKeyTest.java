@@ -137,10 +137,12 @@ class PublicKeyTest {
     byte[] twice = new ProtobufWriter().varint(1, 1).varint(1, 1).bytes(2, raw).toByteArray();
     byte[] overlong = HexFormat.of().parseHex("088100" + "1220" + HexFormat.of().formatHex(raw));
     for (byte[] encoded : new byte[][] {swapped, twice, overlong}) {
-      assertThatThrownBy(() -> PublicKey.decode(encoded)).hasMessageContaining("only valid");
+      assertThatThrownBy(() -> PublicKey.decode(encoded))
+          .hasMessageContaining("not canonically encoded");
     }
     byte[] extra = new ProtobufWriter().varint(1, 1).bytes(2, raw).varint(3, 0).toByteArray();
-    assertThatThrownBy(() -> PublicKey.decode(extra)).hasMessageContaining("only valid");
+    assertThatThrownBy(() -> PublicKey.decode(extra))
+        .hasMessageContaining("not canonically encoded");
   }
 
   @Test

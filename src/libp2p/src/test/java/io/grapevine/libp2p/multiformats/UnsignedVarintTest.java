@@ -90,7 +90,7 @@ class UnsignedVarintTest {
         .isInstanceOf(EOFException.class);
     assertThatThrownBy(() -> UnsignedVarint.read(new ByteArrayInputStream(new byte[] {-1}), 10))
         .isInstanceOf(MalformedException.class)
-        .hasMessageContaining("cut short");
+        .hasMessageContaining("truncated");
   }
 
   @Test

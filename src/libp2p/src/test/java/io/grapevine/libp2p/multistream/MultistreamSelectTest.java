@@ -235,7 +235,7 @@ class MultistreamSelectTest {
                 MultistreamSelect.answer(
                     new ByteArrayInputStream(input), new ByteArrayOutputStream(), "/a"::equals);
               } catch (EOFException e) {
-                assertThat(e).hasMessageStartingWith("ended");
+                assertThat(e).hasMessageStartingWith("stream ended");
               } catch (MalformedException e) {
                 assertThat(e).hasMessageStartingWith("multistream");
               }

@@ -54,7 +54,7 @@ class OutgoingQueueTest {
 
     List<OutgoingMessage> meanwhile = add(queue, 2);
     queue.addControl(CONTROL);
-    queue.breakOff(number);
+    queue.abort(number);
     queue.accept();
     OutgoingQueue.Batch next = queue.take();
     assertThat(next.messages()).containsExactlyElementsOf(meanwhile);
@@ -161,7 +161,7 @@ class OutgoingQueueTest {
   @Test
   void breakOffWakesTheWriter() throws InterruptedException {
     OutgoingQueue queue = open(10, 1 << 20, 10);
-    Thread breaker = Thread.ofVirtual().start(() -> queue.breakOff());
+    Thread breaker = Thread.ofVirtual().start(() -> queue.abort());
 
     assertThat(queue.take().isEnd()).isTrue();
     breaker.join();
@@ -173,13 +173,13 @@ class OutgoingQueueTest {
     add(queue, 3);
     int second = queue.reset();
     queue.accept();
-    queue.breakOff(second - 1);
+    queue.abort(second - 1);
     queue.addControl(CONTROL);
 
     OutgoingQueue.Batch batch = queue.take();
     assertThat(batch.controls()).hasSize(1);
     assertThat(batch.messages()).isEmpty();
-    queue.breakOff(second);
+    queue.abort(second);
     assertThat(queue.take().isEnd()).isTrue();
   }
 
@@ -187,7 +187,7 @@ class OutgoingQueueTest {
   void acceptAfterABreakHasNoEffect() throws InterruptedException {
     OutgoingQueue queue = queue(10, 1 << 20, 10);
     queue.reset();
-    queue.breakOff();
+    queue.abort();
     queue.accept();
 
     assertThat(queue.addMessage(new OutgoingMessage(message(1), false))).isFalse();
@@ -205,7 +205,7 @@ class OutgoingQueueTest {
 
     queue.close();
     assertThat(memory.used()).isZero();
-    others.settle(38_000);
+    others.setHeld(38_000);
     queue = open(1000, 1 << 20, 10);
     dropped.set(0);
     List<OutgoingMessage> messages = add(queue, 100);

@@ -17,13 +17,13 @@ class ByteBudgetTest {
   @Test
   void accountCountsInWholeSteps() {
     ByteAccount account = budget.open(peer(1));
-    account.settle(STEP - 1);
+    account.setHeld(STEP - 1);
     assertThat(budget.used()).isZero();
-    account.settle(STEP);
+    account.setHeld(STEP);
     assertThat(budget.used()).isEqualTo(STEP);
-    account.settle(3 * STEP + 5);
+    account.setHeld(3 * STEP + 5);
     assertThat(budget.used()).isEqualTo(3 * STEP);
-    account.settle(0);
+    account.setHeld(0);
     assertThat(budget.used()).isZero();
   }
 
@@ -32,7 +32,7 @@ class ByteBudgetTest {
     ByteAccount account = budget.open(peer(1));
     assertThat(account.allows(400 * KIB)).isTrue();
     assertThat(account.allows(401 * KIB)).isFalse();
-    account.settle(400 * KIB);
+    account.setHeld(400 * KIB);
     assertThat(account.allows(400 * KIB)).as("what it has, it keeps").isTrue();
     assertThat(account.allows(400 * KIB + STEP)).isFalse();
   }
@@ -41,10 +41,10 @@ class ByteBudgetTest {
   void budgetAddsUpTheAccountsOfOnePeer() {
     ByteAccount first = budget.open(peer(1));
     ByteAccount second = budget.open(peer(1));
-    first.settle(240 * KIB);
+    first.setHeld(240 * KIB);
     assertThat(second.allows(160 * KIB)).isTrue();
     assertThat(second.allows(170 * KIB)).isFalse();
-    assertThat(second.pressed()).isTrue();
+    assertThat(second.isUnderPressure()).isTrue();
     assertThat(budget.peers()).isOne();
     first.close();
     assertThat(budget.peers()).isOne();
@@ -57,19 +57,19 @@ class ByteBudgetTest {
   void onlyTheLargeHolderIsUnderPressure() {
     ByteAccount greedy = budget.open(peer(1));
     ByteAccount modest = budget.open(peer(2));
-    greedy.settle(208 * KIB);
-    assertThat(greedy.pressed()).isTrue();
-    assertThat(modest.pressed()).isFalse();
-    greedy.settle(192 * KIB);
-    assertThat(greedy.pressed()).isFalse();
+    greedy.setHeld(208 * KIB);
+    assertThat(greedy.isUnderPressure()).isTrue();
+    assertThat(modest.isUnderPressure()).isFalse();
+    greedy.setHeld(192 * KIB);
+    assertThat(greedy.isUnderPressure()).isFalse();
   }
 
   @Test
   void endedBudgetCountsNothing() {
     ByteAccount account = budget.open(peer(1));
-    account.settle(100 * KIB);
+    account.setHeld(100 * KIB);
     account.close();
-    account.settle(100 * KIB);
+    account.setHeld(100 * KIB);
     account.close();
     assertThat(budget.used()).isZero();
     assertThat(budget.peers()).isZero();
@@ -92,7 +92,7 @@ class ByteBudgetTest {
                 long more = held[who] + random.nextInt(16 * KIB);
                 if (accounts.get(who).allows(more)) {
                   held[who] = more;
-                  accounts.get(who).settle(more);
+                  accounts.get(who).setHeld(more);
                 }
                 assertThat(shared.used()).isLessThanOrEqualTo(1000 * KIB);
               }
@@ -112,7 +112,7 @@ class ByteBudgetTest {
       }
       assertThat(held[largest]).isPositive();
       held[largest] /= 2;
-      accounts.get(largest).settle(held[largest]);
+      accounts.get(largest).setHeld(held[largest]);
     }
   }
 
@@ -120,12 +120,12 @@ class ByteBudgetTest {
   void budgetNamesTheLargestHolderWhenItIsNearlyUsedUp() {
     ByteAccount first = budget.open(peer(1));
     ByteAccount second = budget.open(peer(2));
-    first.settle(400 * KIB);
-    second.settle(300 * KIB);
+    first.setHeld(400 * KIB);
+    second.setHeld(300 * KIB);
     assertThat(budget.largestHolderIfCritical()).isEmpty();
-    budget.open(peer(3)).settle(200 * KIB);
+    budget.open(peer(3)).setHeld(200 * KIB);
     assertThat(budget.largestHolderIfCritical()).contains(peer(1));
-    first.settle(0);
+    first.setHeld(0);
     assertThat(budget.largestHolderIfCritical()).isEmpty();
   }
 

@@ -15,7 +15,7 @@ class FairShareTest {
       while (grown) {
         grown = false;
         for (int i = 0; i < holders; i++) {
-          if (FairShare.room(held[i], total, total - used) > 0) {
+          if (FairShare.remaining(held[i], total, total - used) > 0) {
             held[i]++;
             used++;
             grown = true;
@@ -31,17 +31,17 @@ class FairShareTest {
 
   @Test
   void shareNeverGivesMoreThanTheMostOfOneHolder() {
-    assertThat(FairShare.room(0, 10, 1000)).isEqualTo(10);
-    assertThat(FairShare.room(9, 10, 1000)).isEqualTo(1);
-    assertThat(FairShare.room(10, 10, 1000)).isZero();
-    assertThat(FairShare.room(50, 100, 20)).as("it keeps what it has").isZero();
+    assertThat(FairShare.remaining(0, 10, 1000)).isEqualTo(10);
+    assertThat(FairShare.remaining(9, 10, 1000)).isEqualTo(1);
+    assertThat(FairShare.remaining(10, 10, 1000)).isZero();
+    assertThat(FairShare.remaining(50, 100, 20)).as("it keeps what it has").isZero();
   }
 
   @Test
   void holderIsUnderPressureAboveHalfOfItsShare() {
-    assertThat(FairShare.pressed(0, 10, 0)).as("a holder of nothing").isFalse();
-    assertThat(FairShare.pressed(5, 10, 1000)).isFalse();
-    assertThat(FairShare.pressed(6, 10, 1000)).isTrue();
-    assertThat(FairShare.pressed(1, 10, 1)).isTrue();
+    assertThat(FairShare.isUnderPressure(0, 10, 0)).as("a holder of nothing").isFalse();
+    assertThat(FairShare.isUnderPressure(5, 10, 1000)).isFalse();
+    assertThat(FairShare.isUnderPressure(6, 10, 1000)).isTrue();
+    assertThat(FairShare.isUnderPressure(1, 10, 1)).isTrue();
   }
 }

@@ -67,7 +67,7 @@ class NetworkRangeTest {
   @Test
   void rangeWithBitsBehindItsPrefixIsRefusedWithTheRightOne() {
     assertThatThrownBy(() -> NetworkRange.parse("10.1.2.3/8"))
-        .hasMessageContaining("10.1.2.3/8 has bits behind its prefix")
+        .hasMessageContaining("10.1.2.3/8 has host bits set")
         .hasMessageContaining("10.0.0.0/8");
   }
 }

@@ -156,7 +156,7 @@ class ResourcesTest {
     LimitReached refusal =
         assertRefused(
             Limit.STREAMS_PER_PROTOCOL_AND_PEER, () -> resources.inboundProtocol(ANN, "/a", 2));
-    assertThat(refusal).hasMessage("2 inbound streams are open of /a from " + ANN);
+    assertThat(refusal).hasMessage("2 inbound streams are open for /a from " + ANN);
     take(2, () -> resources.inboundProtocol(BEN, "/a", 2));
     assertRefused(Limit.STREAMS_PER_PROTOCOL, () -> resources.inboundProtocol(peer(3), "/a", 2));
     take(1, () -> resources.inboundProtocol(ANN, "/b", 1));

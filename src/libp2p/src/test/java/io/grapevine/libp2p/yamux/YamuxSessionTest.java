@@ -72,14 +72,14 @@ class YamuxSessionTest {
     empty.finish();
     pair.exchange();
     List<YamuxStream> inbound = pair.allAccepted();
-    pair.listener.outlive();
+    pair.listener.closeRetainingInput();
 
     assertThat(inbound).allMatch(YamuxStream::isReset);
     assertThat(inbound)
         .extracting(YamuxStream::available)
-        .containsExactly(YamuxSession.MAX_LEFT_BEHIND, 0, 0);
+        .containsExactly(YamuxSession.MAX_RETAINED_BYTES, 0, 0);
     assertThat(inbound).extracting(YamuxStream::endedInOrder).containsExactly(false, false, true);
-    assertThat(pair.listener.unreadBytes()).isEqualTo(YamuxSession.MAX_LEFT_BEHIND);
+    assertThat(pair.listener.unreadBytes()).isEqualTo(YamuxSession.MAX_RETAINED_BYTES);
     inbound.getFirst().reset();
     assertThat(pair.listener.unreadBytes()).isZero();
     assertThat(pair.listener.hasOutput()).isFalse();
@@ -91,7 +91,7 @@ class YamuxSessionTest {
     pump(stream, YamuxConfig.WINDOW_BYTES);
     YamuxStream inbound = pair.accepted();
     pair.exchange();
-    pair.listener.outlive();
+    pair.listener.closeRetainingInput();
 
     assertThat(inbound.read(buffer, 0, buffer.length)).isEqualTo(YamuxConfig.WINDOW_BYTES);
     assertThat(inbound.read(buffer, 0, 1)).isEqualTo(YamuxStream.END);

@@ -8,7 +8,7 @@ import java.util.Optional;
 /**
  * A peer in the directory.
  *
- * @param lastSeen when its latest announcement came
+ * @param lastSeen when its latest announcement was received
  * @param self whether it is this peer
  */
 public record KnownPeer(Announcement announcement, Instant lastSeen, boolean self) {

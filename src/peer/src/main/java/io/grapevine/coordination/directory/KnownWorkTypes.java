@@ -2,11 +2,9 @@ package io.grapevine.coordination.directory;
 
 import java.util.List;
 
-/** The work types of this peer and of the workers that it knows. */
+/** The work types offered by this peer and by the workers known to it. */
 @FunctionalInterface
 public interface KnownWorkTypes {
-  /**
-   * Returns the types in the order of their names. It waits for workers for two seconds at most.
-   */
+  /** Returns the work types, sorted by name. Waits at most two seconds for workers to respond. */
   List<WorkTypeDescription> all();
 }

@@ -14,18 +14,21 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The names of all peers, also of those that are off, and when they were last seen. Each peer
- * chooses its own name, so a name is no proof of identity and no permission may depend on it. Safe
- * for use by many threads.
+ * Remembers the names and last-seen times of all peers, including offline ones. Each peer chooses
+ * its own name, so a name is no proof of identity and must not be used for authorization.
+ * Thread-safe.
  */
 public final class PeerNames {
   /**
-   * The limit on known peers. Departed peers have a separate limit of the same size. The peer that
-   * has been silent longest is removed first.
+   * Maximum number of known peers. Departed peers have a separate limit of the same size. The peer
+   * that has been silent longest is evicted first.
    */
   public static final int MAX_SIZE = 10_000;
 
-  /** How often a peer's last-seen time is persisted, and so how stale it can be after a crash. */
+  /**
+   * How often a peer's last-seen time is persisted. After a crash, the stored time can be this much
+   * out of date.
+   */
   private static final Duration STORE_INTERVAL = Duration.ofMinutes(10);
 
   private final PeerId self;
@@ -36,13 +39,14 @@ public final class PeerNames {
   private final LinkedHashMap<PeerId, Known> names = new LinkedHashMap<>();
 
   /**
-   * The names of departed peers, for the histories of their jobs. They are kept apart, so that the
-   * many machines of a pool cannot displace a member that is off.
+   * The names of departed peers, which job histories still display. They are stored separately, so
+   * that a pool's many short-lived workers cannot evict a member that is merely offline.
    */
   private final LinkedHashMap<PeerId, String> departed = new LinkedHashMap<>();
 
   /**
-   * The attribute {@code pool} of each peer that has one. It is stored, since it decides rewards.
+   * Each peer's {@code pool} attribute, if it has one. It is persisted because it determines who
+   * receives rewards.
    */
   private final Map<PeerId, String> pools = new BoundedMap<>(MAX_SIZE);
 
@@ -50,8 +54,9 @@ public final class PeerNames {
   private final Map<String, Integer> counts = new HashMap<>();
 
   /**
-   * @param isHeard whether the peer was heard since the start. A machine that is installed again
-   *     leaves its old identity behind, which must not make its name ambiguous.
+   * @param isHeard whether the peer has announced itself since this process started. Only such
+   *     peers count as duplicates of a name. Otherwise a reinstalled machine would clash with its
+   *     own old identity.
    */
   private record Known(Entry latest, Entry stored, boolean isHeard) {
     String name() {
@@ -60,15 +65,15 @@ public final class PeerNames {
   }
 
   /**
-   * What is stored of a peer.
+   * The persisted record of a peer.
    *
-   * @param lastSeen when its latest announcement came; null if that is unknown
+   * @param lastSeen when its latest announcement was received, or null if unknown
    * @param hasDeparted whether the peer is not expected back
    */
   public record Entry(String name, @Nullable Instant lastSeen, boolean hasDeparted) {}
 
   /**
-   * Port: stores names over restarts. Must not block for long. A name that it cannot store is lost.
+   * Persists peer names across restarts. Must not block for long. Failed writes are not retried.
    */
   public interface Archive {
 
@@ -78,16 +83,16 @@ public final class PeerNames {
     /** Reads one name; empty if there is none, or if it cannot be read. */
     Optional<String> find(PeerId peer);
 
-    /** Keeps the entry of a peer in place of its earlier one. */
+    /** Stores a peer's entry, replacing any previous one. */
     void keep(PeerId peer, Entry entry);
 
-    /** The stored pools of those peers that have one, the oldest first. */
+    /** Loads the pool name of each peer that has one, oldest first. */
     Map<PeerId, String> loadPools();
 
-    /** Keeps the pool of a peer, which is empty for none. */
+    /** Stores a peer's pool name. An empty string means that it is in no pool. */
     void keepPool(PeerId peer, String pool);
 
-    /** Forgets a peer. */
+    /** Deletes a peer's entry. */
     void remove(PeerId peer);
   }
 
@@ -126,13 +131,13 @@ public final class PeerNames {
 
   /**
    * Like {@link #find}, but reads the archive if the peer is unknown. Requesters that share a store
-   * show each other's jobs, and only one of them may have met the worker.
+   * display each other's jobs, so a job's worker may be known only to another requester.
    */
   public Optional<String> lookUp(PeerId peer) {
     return find(peer).or(() -> archive.find(peer));
   }
 
-  /** When a peer last announced itself, maybe before the start; empty if that is unknown. */
+  /** When a peer last announced itself, possibly before this process started; empty if unknown. */
   public synchronized Optional<Instant> lastSeen(PeerId peer) {
     return Optional.ofNullable(names.get(peer)).map(known -> known.latest().lastSeen());
   }
@@ -141,7 +146,7 @@ public final class PeerNames {
    * Returns the peers with this name that have announced themselves since this process started. If
    * there are none, it returns the remembered peers with this name.
    */
-  public synchronized List<PeerId> bearers(String name) {
+  public synchronized List<PeerId> peersNamed(String name) {
     boolean isHeard = counts.containsKey(name);
     List<PeerId> found = new ArrayList<>();
     names.forEach(
@@ -153,12 +158,12 @@ public final class PeerNames {
     return found;
   }
 
-  /** This peer. */
+  /** This peer's id. */
   public PeerId self() {
     return self;
   }
 
-  /** All peers that are remembered, also those that are off. */
+  /** All known peers, including offline ones. */
   public synchronized List<PeerId> peers() {
     return List.copyOf(names.keySet());
   }
@@ -177,7 +182,7 @@ public final class PeerNames {
   }
 
   /**
-   * A peer announced its name.
+   * Records the name that a peer has announced.
    *
    * @param name the announced name, or empty if the peer has none
    */
@@ -202,7 +207,9 @@ public final class PeerNames {
     }
   }
 
-  /** Notes the attributes of an announcement or a bid, of which only the pool is kept. */
+  /**
+   * Records the {@code pool} attribute from an announcement or a bid. Other attributes are ignored.
+   */
   public synchronized void heardAttributes(PeerId peer, Attributes attributes) {
     String pool = attributes.find("pool").orElse("");
     if (!pool.equals(poolOf(peer))) {
@@ -211,12 +218,14 @@ public final class PeerNames {
     }
   }
 
-  /** The pool that a peer says it is in, also after it has left; empty if it has named none. */
+  /** The pool that a peer last reported, even if the peer has left, or an empty string if none. */
   public synchronized String poolOf(PeerId peer) {
     return pools.getOrDefault(peer, "");
   }
 
-  /** Notes that a peer is not expected back. It is no longer listed, but keeps its name. */
+  /**
+   * Marks a peer as permanently gone. It is no longer listed, but its name can still be looked up.
+   */
   public synchronized void departed(PeerId peer) {
     Known known = forget(peer);
     if (known != null) {

@@ -6,21 +6,21 @@ import io.grapevine.job.WorkType;
 import io.grapevine.job.selection.Requirements;
 import java.util.List;
 
-/** The work types whose descriptions and schemas this peer has. */
+/** The descriptions and schemas of the work types known to this peer. */
 public interface WorkCatalog {
-  /** All work types, in the order of their names. */
+  /** All work types, sorted by name. */
   List<WorkTypeDescription> all();
 
   /** Checks a payload against the schema of its type. An unknown type accepts any payload. */
   List<PayloadError> check(WorkType type, Content payload);
 
-  /** The requirements for a worker that follow from a payload. */
+  /** Derives the worker requirements that a payload implies. */
   default Requirements requirements(WorkType type, Content payload) {
     return Requirements.NONE;
   }
 
   /**
-   * Whether the requester has to read the payloads of a type, for their requirements or secrets.
+   * Whether the requester must parse payloads of this type to derive requirements or mask secrets.
    */
   default boolean inspectsPayloads(WorkType type) {
     return false;
@@ -31,19 +31,22 @@ public interface WorkCatalog {
     return payload;
   }
 
-  /** The group of a batch's item, of which only a few run at once; empty if it has none. */
+  /**
+   * Returns a batch item's group, or an empty string if it has none. Only a few items of the same
+   * group run concurrently.
+   */
   default String group(WorkType type, Content item) {
     return "";
   }
 
-  /** The options that this peer's own handler of a type declares as the defaults of its jobs. */
+  /** The default job options declared by this peer's handler for the type. */
   default JobOptions defaults(WorkType type) {
     return JobOptions.DEFAULTS;
   }
 
   /**
-   * Whether the concurrency of a type's handler is a mere ceiling, which says nothing of the
-   * machine.
+   * Whether the handler's concurrency is only an upper bound that does not reflect the machine's
+   * capacity.
    */
   default boolean hasNominalConcurrency(WorkType type) {
     return false;

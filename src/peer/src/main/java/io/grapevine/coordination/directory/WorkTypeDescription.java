@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param description one or two sentences
  * @param payloadSchema the JSON Schema (draft 2020-12) of the payload, as text
- * @param resultSchema the same for the result, which is "{}" if it is unknown
+ * @param resultSchema the JSON Schema of the result, or "{}" if it is unknown
  * @param example a valid payload, as JSON text; null if the handler gives none
  */
 public record WorkTypeDescription(

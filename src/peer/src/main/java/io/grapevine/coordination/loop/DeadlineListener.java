@@ -3,7 +3,7 @@ package io.grapevine.coordination.loop;
 import java.time.Instant;
 import java.util.Optional;
 
-/** A part of a peer with a timer. The loop thread calls it. */
+/** A component that needs timer callbacks from the event loop. Called on the loop thread. */
 public interface DeadlineListener {
   /** The time of the next call; empty if none is needed. */
   Optional<Instant> nextDeadline();

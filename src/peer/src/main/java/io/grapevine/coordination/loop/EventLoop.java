@@ -14,17 +14,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The thread that runs the scheduler and the worker of a peer. It runs the entries of the mailbox,
- * and calls each {@link DeadlineListener} at its time. The thread survives an entry that throws an
- * exception or runs out of memory. If another fault ends it, {@link #hasDied} says so.
+ * The thread that runs a peer's scheduler and worker. It executes the tasks in its mailbox, and
+ * calls each {@link DeadlineListener} when its deadline is reached. The thread survives a task that
+ * throws an exception or runs out of memory. If any other error kills it, {@link #hasDied} returns
+ * true.
  */
 public final class EventLoop {
   private static final Logger LOG = LoggerFactory.getLogger(EventLoop.class);
 
-  /** Longest wait, so that a wrong clock cannot stop the loop. */
+  /** Maximum sleep time, so that a faulty clock cannot stall the loop. */
   private static final Duration MAX_SLEEP = Duration.ofSeconds(1);
 
-  /** The most entries that run in one iteration, before the timers are looked at. */
+  /** Maximum number of tasks to run per iteration before checking the deadlines. */
   private static final int MAX_PER_ITERATION = 128;
 
   private static final Duration MAX_STALL = Duration.ofSeconds(30);
@@ -36,13 +37,16 @@ public final class EventLoop {
   private final Thread thread;
   private Runnable afterEach = () -> {};
 
-  /** When the probe that has not run yet was posted, by {@link System#nanoTime}. */
+  /**
+   * The {@link System#nanoTime} at which the pending liveness probe was posted, or null if none is
+   * pending.
+   */
   private volatile @Nullable Long probedAt;
 
   /**
    * @param name the name of the thread
    * @param capacity the capacity of the mailbox, per priority
-   * @param onFault a callback that gets a description of each exception of an entry
+   * @param onFault receives a description of each exception that a task throws
    */
   public EventLoop(String name, int capacity, InstantSource clock, Consumer<String> onFault) {
     this.mailbox = new Mailbox(capacity);
@@ -68,24 +72,28 @@ public final class EventLoop {
     thread.start();
   }
 
-  /**
-   * Posts an entry. Returns false if the queue for its priority is full or the loop has stopped.
-   */
+  /** Queues a task. Returns false if the queue for its priority is full or the loop has stopped. */
   public boolean post(EventPriority lane, Runnable entry) {
     return mailbox.offer(lane, entry);
   }
 
-  /** The number of queued entries. */
+  /** The number of queued tasks. */
   public int waiting() {
     return mailbox.size();
   }
 
-  /** Whether the thread has ended without a {@link #stop}. Only a restart of the peer helps. */
+  /**
+   * Whether the thread has terminated without a call to {@link #stop}. The peer must then be
+   * restarted.
+   */
   public boolean hasDied() {
     return thread.getState() == Thread.State.TERMINATED && !mailbox.isClosed();
   }
 
-  /** Whether the loop has not got to the probe of an earlier call for half a minute. */
+  /**
+   * Whether a probe posted by an earlier call has been pending for more than 30 seconds. Posts a
+   * new probe if none is pending.
+   */
   public boolean isStalled() {
     return isStalled(System.nanoTime());
   }
@@ -107,15 +115,22 @@ public final class EventLoop {
   public void requireOwnThread() {
     if (Thread.currentThread() != thread) {
       throw new IllegalStateException(
-          "only " + thread.getName() + " may do this, not " + Thread.currentThread().getName());
+          "must be called on thread "
+              + thread.getName()
+              + ", not on "
+              + Thread.currentThread().getName());
     }
   }
 
-  /** Accepts no more entries, runs those that wait, and ends the thread. */
+  /**
+   * Stops accepting tasks, and waits up to {@code limit} for the thread to run the queued ones and
+   * exit.
+   */
   public void stop(Duration limit) throws InterruptedException {
     mailbox.close();
     if (Thread.currentThread() != thread && !thread.join(limit)) {
-      LOG.warn("{} does not end within {} and is abandoned", thread.getName(), limit);
+      LOG.warn(
+          "Thread {} did not stop within {}; no longer waiting for it", thread.getName(), limit);
     }
   }
 
@@ -127,7 +142,7 @@ public final class EventLoop {
           guarded(entry);
           entry = count < MAX_PER_ITERATION ? mailbox.take(0) : null;
         }
-        callWhatIsDue();
+        fireDueDeadlines();
         guarded(afterEach);
       }
     } catch (InterruptedException stopped) {
@@ -135,7 +150,7 @@ public final class EventLoop {
     }
   }
 
-  private void callWhatIsDue() {
+  private void fireDueDeadlines() {
     Instant now = clock.instant();
     for (DeadlineListener listener : timed) {
       if (listener.nextDeadline().filter(at -> !at.isAfter(now)).isPresent()) {
@@ -157,8 +172,8 @@ public final class EventLoop {
     try {
       entry.run();
     } catch (RuntimeException | VirtualMachineError fault) {
-      LOG.error("an entry of {} failed; the loop continues", thread.getName(), fault);
-      onFault.accept("an entry of the loop failed: " + fault);
+      LOG.error("A task on event loop {} failed; the loop continues", thread.getName(), fault);
+      onFault.accept("an event loop task failed: " + fault);
     }
   }
 }

@@ -1,6 +1,6 @@
 package io.grapevine.coordination.loop;
 
-/** The priorities of events for the loop thread, the highest first. */
+/** The priorities of events on the loop thread, from highest to lowest. */
 public enum EventPriority {
   /**
    * Events from this peer itself, which are always accepted. The queue needs no bound because the

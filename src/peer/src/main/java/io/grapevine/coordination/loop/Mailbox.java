@@ -13,9 +13,10 @@ import org.jspecify.annotations.Nullable;
  * A queue with priorities, for one reader and any number of writers. A writer never blocks: its
  * entry is rejected if the queue is full.
  *
- * <p>The priorities take turns by weighted round robin, so that none starves: of sixteen turns,
- * commands have eleven, attempts four, and gossip one. A turn that is not used goes to the highest
- * priority that has an entry. Only entries of the same priority keep their order.
+ * <p>Priorities are served by weighted round robin, so that none starves: out of every sixteen
+ * polls, eleven prefer commands, four prefer attempts, and one prefers gossip. If the preferred
+ * queue is empty, the highest non-empty priority is served. Order is preserved only within a
+ * priority.
  */
 final class Mailbox {
   private static final EventPriority[] PREFERRED = EventPriority.values();
@@ -37,7 +38,7 @@ final class Mailbox {
     }
   }
 
-  /** Adds an entry; false if there is no room or the mailbox is closed. */
+  /** Adds an entry. Returns false if the queue is full or the mailbox is closed. */
   boolean offer(EventPriority lane, Runnable entry) {
     lock.lock();
     try {
@@ -54,10 +55,10 @@ final class Mailbox {
   }
 
   /**
-   * The next entry.
+   * Removes and returns the next entry, waiting if necessary.
    *
-   * @param limitNanos the longest wait
-   * @return the entry, or null if none came in time or the mailbox is closed
+   * @param limitNanos the maximum time to wait
+   * @return the entry, or null if the wait timed out or the mailbox is closed and empty
    */
   @Nullable Runnable take(long limitNanos) throws InterruptedException {
     lock.lockInterruptibly();
@@ -74,7 +75,7 @@ final class Mailbox {
     }
   }
 
-  /** The number of entries that wait. */
+  /** The number of queued entries. */
   int size() {
     lock.lock();
     try {
@@ -84,7 +85,7 @@ final class Mailbox {
     }
   }
 
-  /** Refuses new entries. Those that wait can still be taken. */
+  /** Rejects new entries from now on. Queued entries can still be taken. */
   void close() {
     lock.lock();
     try {

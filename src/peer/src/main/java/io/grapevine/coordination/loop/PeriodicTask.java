@@ -15,20 +15,21 @@ import org.slf4j.event.Level;
 /**
  * Work that a peer repeats in the background, such as renewing a lease or deleting old jobs.
  *
- * <p>Each pass says how long to pause before the next one, and {@link #wake} ends that pause early.
- * A pass that throws is logged and repeated, whatever it has thrown. A scheduled executor would
- * instead drop the task for good and in silence, for example at an {@link OutOfMemoryError}. Passes
- * of one task never overlap, and a slow task delays no other.
+ * <p>Each pass returns the delay before the next one, and {@link #wake} cuts that delay short. If a
+ * pass throws anything, the failure is logged and the pass is retried. A scheduled executor would
+ * instead silently cancel the task, for example after an {@link OutOfMemoryError}. Passes of one
+ * task never overlap, and each task has its own thread, so a slow task cannot delay others.
  *
- * <p>Repeating cures most failures, but not a heap that stays full or a class that failed to load.
- * So the liveness probe asks {@link #broken} for the tasks that only a restart can help. Safe for
- * use by many threads.
+ * <p>Retrying fixes most failures, but not an exhausted heap or a class that failed to load. The
+ * liveness probe therefore calls {@link #broken} to find tasks that require a restart. Thread-safe.
  */
 public final class PeriodicTask implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(PeriodicTask.class);
 
-  /** A task is broken when this many passes in a row have thrown an {@link Error}. */
+  /**
+   * Number of consecutive passes that must throw an {@link Error} for a task to count as broken.
+   */
   static final int MAX_ERRORS = 10;
 
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(5);
@@ -45,12 +46,12 @@ public final class PeriodicTask implements AutoCloseable {
   private final AtomicInteger errors = new AtomicInteger();
   private volatile boolean isClosed;
 
-  /** One round of the work. */
+  /** A single execution of the task. */
   @FunctionalInterface
   public interface Pass {
 
     /**
-     * Does the work that is due, and returns the pause before the next pass.
+     * Performs the work that is due, and returns the delay before the next pass.
      *
      * @throws StoreAccessException if the store is unavailable, which is expected and is reported
      *     elsewhere
@@ -59,9 +60,9 @@ public final class PeriodicTask implements AutoCloseable {
   }
 
   /**
-   * Creates a task that does nothing before {@link #start}.
+   * Creates a task, which stays idle until {@link #start} is called.
    *
-   * @param name the name for its thread and for the log
+   * @param name the thread name, which also appears in log messages
    * @param retryDelay the delay after a pass that has thrown
    */
   public PeriodicTask(String name, Duration retryDelay, Pass pass) {
@@ -70,7 +71,7 @@ public final class PeriodicTask implements AutoCloseable {
     this.thread = Thread.ofPlatform().name(name).daemon().unstarted(this::run);
   }
 
-  /** Creates a task with a fixed pause between its passes. */
+  /** Creates a task with a fixed delay between passes. */
   public static PeriodicTask every(Duration delay, String name, Runnable work) {
     return new PeriodicTask(
         name,
@@ -82,15 +83,19 @@ public final class PeriodicTask implements AutoCloseable {
   }
 
   /**
-   * The pause after a query whose cost grows with the store: thirty times what it took, so that the
-   * task uses about 3 % of one connection, but at most a minute.
+   * Returns the delay to use after a query whose cost grows with the store. The delay is 30 times
+   * the query's duration, so that the task uses about 3% of one connection, but at least {@code
+   * least} and at most one minute.
    */
-  public static Duration pauseAfter(long tookNanos, Duration least) {
+  public static Duration delayAfter(long tookNanos, Duration least) {
     return Duration.ofNanos(
         Math.clamp(30 * tookNanos, least.toNanos(), TimeUnit.MINUTES.toNanos(1)));
   }
 
-  /** The names of the tasks in this process whose thread has died, or that throw only errors. */
+  /**
+   * Returns the names of the tasks in this process whose thread has died or that keep throwing
+   * {@link Error}s.
+   */
   public static List<String> broken() {
     return RUNNING.stream()
         .filter(
@@ -103,13 +108,13 @@ public final class PeriodicTask implements AutoCloseable {
         .toList();
   }
 
-  /** Begins the first pass at once. */
+  /** Starts the task. The first pass runs immediately. */
   public void start() {
     RUNNING.add(this);
     thread.start();
   }
 
-  /** Asks for a pass that begins after this call, without the pause. Does not block. */
+  /** Requests another pass as soon as possible, skipping the current delay. Does not block. */
   public void wake() {
     if (wakeUps.availablePermits() == 0) {
       wakeUps.release();
@@ -148,13 +153,13 @@ public final class PeriodicTask implements AutoCloseable {
     try {
       LOG.atLevel(failure instanceof StoreAccessException || isClosed ? Level.DEBUG : Level.ERROR)
           .setCause(failure)
-          .log("The task {} failed, and is tried again", thread.getName());
+          .log("The task {} failed and will be retried", thread.getName());
     } catch (VirtualMachineError _) {
-      // Logging needs memory too, and the next pass matters more than this line.
+      // Logging can run out of memory too. Drop the message so that the task keeps running.
     }
   }
 
-  /** Starts no further pass, and waits a few seconds for the current one. */
+  /** Stops the task, and waits a few seconds for the current pass to finish. */
   @Override
   public void close() {
     isClosed = true;

@@ -1,6 +1,6 @@
 /**
- * The event loop of a peer: one thread, a mailbox with priorities, and deadlines. {@link
- * io.grapevine.coordination.loop.EventLoop} runs what others post.
+ * A peer's event loop: a single thread with a prioritized mailbox and timers. {@link
+ * io.grapevine.coordination.loop.EventLoop} runs the tasks that other threads post.
  */
 @NullMarked
 package io.grapevine.coordination.loop;

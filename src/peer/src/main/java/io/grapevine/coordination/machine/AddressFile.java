@@ -21,19 +21,23 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file beside a peer's key that has the URL of the peer. The peer locks it while it listens,
- * and the system releases the lock however the process ends. Commands call this URL only while it
- * is locked: while the peer is off, a program of another user can have its port.
+ * A file next to the peer's key file that contains the peer's URL. The peer holds a lock on it
+ * while listening, and the operating system releases the lock when the process exits for any
+ * reason. CLI commands use the URL only while the file is locked, because another user's program
+ * could bind the port while the peer is down.
  *
- * <p>The peer can still end between that check and the call, and HTTP clients repeat a broken call
- * by themselves. So commands never send the key, but the token in a second file, which dies with
- * the peer.
+ * <p>The peer can still exit between that check and the request, and HTTP clients automatically
+ * retry failed requests. Commands therefore never send the API key. They send a token from a second
+ * file, which is valid only as long as this peer process runs.
  */
 public final class AddressFile {
   private static final String NAME = "address";
   private static final String TOKEN = "address.token";
 
-  /** The lock is on the byte after these, since Windows does not let others read locked bytes. */
+  /**
+   * Maximum content size. The locks are placed beyond this offset, because Windows does not let
+   * other processes read locked bytes.
+   */
   private static final int MAX_BYTES = 4096;
 
   private AddressFile() {}
@@ -41,9 +45,9 @@ public final class AddressFile {
   /**
    * Writes the URL at which this process listens.
    *
-   * @param token the token for the commands, or null if they need none
+   * @param token the token that CLI commands must send, or null if none is required
    * @return a handle that must be closed before the port is closed
-   * @throws IOException if the file cannot be written, is not private, or another peer has it
+   * @throws IOException if the file cannot be written, is not private, or is locked by another peer
    */
   public static synchronized Closeable publish(Path keyFile, String url, @Nullable String token)
       throws IOException {
@@ -52,9 +56,10 @@ public final class AddressFile {
     FileChannel channel =
         FileChannel.open(file, Set.of(CREATE, WRITE), PrivateFiles.fileMode(file));
     try {
-      // One lock keeps other peers out. Commands test a second one, which follows the content.
+      // The first lock excludes other peers. CLI commands test a second lock, which is acquired
+      // only after the content has been written.
       if (!tryLock(channel, MAX_BYTES + 1, false)) {
-        throw new IOException("another peer uses " + file);
+        throw new IOException("another peer is using " + file);
       }
       channel.truncate(0).write(ByteBuffer.wrap(url.getBytes(UTF_8)));
       SecretFile.replace(file.resolveSibling(TOKEN), Objects.toString(token, "").getBytes(UTF_8));
@@ -67,7 +72,7 @@ public final class AddressFile {
   }
 
   /**
-   * The URL of the peer with this key; empty if it does not run.
+   * Returns the URL of the peer that uses this key file, or empty if the peer is not running.
    *
    * @throws IOException if the file cannot be read, or another user may have written it
    */

@@ -1,9 +1,12 @@
 package io.grapevine.coordination.machine;
 
-/** Port: measures the load of the machine. */
+/** Measures the machine's load. */
 @FunctionalInterface
 public interface LoadProbe {
-  /** The load in about the last second. Called for each event, so it has to be cheap. */
+  /**
+   * Returns the load over roughly the last second. Must be cheap, because it is called for each
+   * event.
+   */
   Sample sample();
 
   /**

@@ -10,9 +10,9 @@ import java.util.Arrays;
 
 /**
  * Measures the load of this machine, or of the container if it has limits. Memory that the
- * operating system uses for caching counts as used. Safe for use by many threads. All peers of a
- * process share one instance: the system reports processor load since the last call, so a second
- * call right after it would get no useful value.
+ * operating system uses for caching counts as used. Thread-safe. All peers in a process share one
+ * instance, because the system reports the CPU load since the previous call, so two calls in quick
+ * succession would yield a meaningless value.
  */
 public final class MachineLoad implements LoadProbe {
   private static final long INTERVAL_NANOS = 900_000_000;

@@ -18,15 +18,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The time for which the owner has taken this machine back, with {@code grapevine pause}. Its end
- * is stored as a wall-clock time, so a pause outlasts a restart and also runs out while the machine
- * sleeps. Safe for use by many threads.
+ * A period during which this machine accepts no work, set by its owner with {@code grapevine
+ * pause}. The end is stored as a wall-clock time, so a pause survives a restart and also elapses
+ * while the machine sleeps. Thread-safe.
  */
 public final class MachinePause {
-  /** The longest pause. */
+  /** Maximum length of a pause. */
   public static final Duration MAX_LENGTH = Duration.ofSeconds(MachinePause.MAX_SECONDS);
 
-  /** The longest pause, a week, as a constant that annotations can use. */
+  /** Maximum length of a pause (one week), as a compile-time constant for use in annotations. */
   public static final long MAX_SECONDS = 7 * 24 * 3_600;
 
   private static final Logger LOG = LoggerFactory.getLogger(MachinePause.class);
@@ -36,7 +36,7 @@ public final class MachinePause {
   private volatile Instant end = Instant.EPOCH;
 
   /**
-   * Continues the pause of an earlier process, if there is one.
+   * Restores the pause that an earlier process has stored, if any.
    *
    * @param file the file that stores the end of the pause; null to keep it in memory only
    */
@@ -48,7 +48,7 @@ public final class MachinePause {
         end = Instant.parse(Files.readString(file).strip());
       }
     } catch (NoSuchFileException notPaused) {
-      // This is the usual case.
+      // No pause is stored, which is the usual case.
     } catch (IOException | DateTimeException damaged) {
       LOG.warn("{} cannot be read, so this machine is not paused. Delete the file.", file);
     }
@@ -60,7 +60,7 @@ public final class MachinePause {
     return Optional.of(endAsOf(now)).filter(now::isBefore);
   }
 
-  /** The rest of the pause; zero if the machine is not paused. */
+  /** The remaining time of the pause, or zero if the machine is not paused. */
   public Duration left() {
     Instant now = clock.instant();
     Duration left = Duration.between(now, endAsOf(now));
@@ -68,19 +68,19 @@ public final class MachinePause {
   }
 
   /**
-   * Caps the pause at its maximum length. The stored end is left unchanged, because a machine may
-   * boot before its clock is set.
+   * Caps the pause at its maximum length. The stored end is left unchanged, because the clock may
+   * simply be wrong, for example right after booting.
    */
   private Instant endAsOf(Instant now) {
     return Comparables.min(end, now.plus(MAX_LENGTH));
   }
 
   /**
-   * Replaces the present pause durably.
+   * Replaces the current pause and persists the change.
    *
    * @param length the length of the pause from now, at most {@link #MAX_LENGTH}; zero ends the
    *     pause
-   * @throws IOException if the file cannot be written; nothing has changed then
+   * @throws IOException if the file cannot be written, in which case the pause is unchanged
    */
   public synchronized void set(Duration length) throws IOException {
     Instant next = length.isZero() ? Instant.EPOCH : clock.instant().plus(length);

@@ -6,19 +6,22 @@ import java.time.InstantSource;
 import java.util.function.LongSupplier;
 
 /**
- * Time that never goes back. It advances with {@link System#nanoTime} and follows the wall clock by
- * running at most a thousandth faster or slower, so that a step of the wall clock neither expires
- * every job at once nor stops time.
+ * A clock that never runs backwards. It advances with {@link System#nanoTime} and tracks the wall
+ * clock by slewing at most 0.1%, so that a jump of the wall clock neither expires all jobs nor
+ * freezes time.
  *
- * <p>Leases and running timeouts use this time. It stands still while the machine sleeps, as {@link
- * System#nanoTime} does on Linux and macOS. Whatever is stored or shown uses {@link #wallTime}
- * instead, which adds the {@link #offset} that sleeps and steps of the wall clock have left.
+ * <p>Leases and running timeouts use this clock. It stops while the machine sleeps, as {@link
+ * System#nanoTime} does on Linux and macOS. Times that are stored or displayed use {@link
+ * #wallTime} instead, which adds the {@link #offset} accumulated from sleep and wall-clock jumps.
  */
 public final class MonotonicClock implements InstantSource {
-  /** The slew rate: the clock is corrected by at most one nanosecond in this many. */
+  /** Inverse of the maximum slew rate: the clock is corrected by at most 1 ns per 1,000 ns. */
   private static final long SLEW = 1_000;
 
-  /** A larger difference from the wall clock is a step, and is not slewed. */
+  /**
+   * Maximum drift to correct by slewing. A larger difference is treated as a jump of the wall
+   * clock.
+   */
   private static final Duration MAX_DRIFT = Duration.ofSeconds(1);
 
   private final InstantSource wall;
@@ -45,7 +48,7 @@ public final class MonotonicClock implements InstantSource {
     this.lastNanos = nanoTime.getAsLong();
   }
 
-  /** The clock that this one follows. */
+  /** The underlying wall clock. */
   public InstantSource wall() {
     return wall;
   }
@@ -68,14 +71,17 @@ public final class MonotonicClock implements InstantSource {
   }
 
   /**
-   * What turns an instant of this clock into one of the wall clock. It is zero until that makes a
-   * step.
+   * The duration to add to this clock's time to get wall-clock time. It is zero until the wall
+   * clock jumps.
    */
   public synchronized Duration offset() {
     return offset;
   }
 
-  /** The time of the wall clock, to within a second. It goes back only at a step of that clock. */
+  /**
+   * The wall-clock time, accurate to one second. It runs backwards only if the wall clock jumps
+   * back.
+   */
   public synchronized Instant wallTime() {
     return instant().plus(offset);
   }

@@ -9,56 +9,61 @@ import io.grapevine.worker.WorkerReport;
 import java.util.List;
 
 /**
- * Receives the events of a peer, for meters and logs. Called on the loop thread, except {@link
- * #eventDropped} and {@link #peerJoined}, which any thread calls. Must not block. An exception is
- * counted and has no other effect.
+ * Receives a peer's events, for metrics and logging. Called on the loop thread unless noted
+ * otherwise; {@link #eventDropped} and {@link #peerJoined} may be called from any thread.
+ * Implementations must not block. Exceptions are counted and otherwise ignored.
  */
 public interface CoordinationListener {
 
-  /** A submission is about to get this answer. Called on the thread of the request. */
+  /** Called on the request thread just before the result of a submission is returned. */
   default void requestAnswered(Submission answer) {}
 
   /**
-   * Reports that this requester resumes a job from the store: after a restart, a take-over from a
-   * dead requester, or a store outage.
+   * Reports that this requester is resuming a job from the store: after a restart, a take-over from
+   * a dead requester, or a store outage.
    *
    * @param history the job's history, which contains at least its submission
    */
   default void jobResumed(List<JobEvent> history) {}
 
-  /** A job was accepted, and waits in the store. {@link #jobClaimed} follows at some requester. */
+  /**
+   * A job was accepted and queued in the store. {@link #jobClaimed} is called later, on whichever
+   * requester claims it.
+   */
   default void jobEnqueued(JobEvent.Submitted entry) {}
 
-  /** This requester has claimed a job that waited in the store. */
+  /** This requester has claimed a job that was waiting in the store. */
   default void jobClaimed(List<JobEvent> history) {}
 
-  /** This requester gives a job back to the store, because it has no slot for it. */
+  /** This requester is returning a job to the store, because it has no slot for the job. */
   default void jobReturned(JobId job) {}
 
-  /** A new entry in the history of a job of this requester. */
+  /** An entry was added to the history of one of this requester's jobs. */
   default void jobEvent(JobEvent event) {}
 
-  /** The worker of this peer did something. */
+  /** This peer's worker has reported an event. */
   default void workerReport(WorkerReport report) {}
 
   /** New outcomes reached this peer. */
   default void outcomesHeard(List<Outcome> outcomes) {}
 
   /**
-   * Another peer announced itself for the first time, or after a silence. Not called for every peer
-   * of a large network.
+   * Another peer announced itself for the first time, or reappeared after being absent. In a large
+   * network, this is not called for every peer.
    */
   default void peerJoined(Announcement announcement) {}
 
-  /** The worker of this peer has sent a bid. */
+  /** This peer's worker has sent a bid. */
   default void bidSent() {}
 
-  /** Ticks of a schedule have made no job. Called on the thread of the schedules. */
+  /**
+   * A schedule has skipped ticks without creating jobs. Called on the thread that runs schedules.
+   */
   default void ticksSkipped(long ticks) {}
 
   /**
-   * So many schedules in the store have skipped their last two ticks. Called about once a second,
-   * on the thread of the schedules.
+   * Reports the number of schedules that have skipped their last two ticks. Called about once a
+   * second, on the thread that runs schedules.
    */
   default void stuckSchedulesCounted(int schedules) {}
 
@@ -68,10 +73,13 @@ public interface CoordinationListener {
   /** An event was dropped, because this peer is overloaded. */
   default void eventDropped(Dropped kind) {}
 
-  /** An invariant of one job was broken. Only this job has ended. */
+  /**
+   * An internal invariant was violated. The peer keeps running, but the affected job may have
+   * failed.
+   */
   default void invariantBroken(String description) {}
 
-  /** What an overloaded peer may drop. */
+  /** The kinds of events that an overloaded peer may drop. */
   enum Dropped {
     /** An offer, a bid or another unsolicited message, dropped because the mailbox is full. */
     GOSSIP,

@@ -9,14 +9,13 @@ import io.grapevine.ledger.LedgerStats;
  * @param maxActiveJobs the maximum number of active jobs
  * @param scheduledJobs the number of jobs in the store that are not due yet
  * @param reserved the number of slots of this worker that are reserved for bids
- * @param running the number of attempts that run here
- * @param slots the slots of this worker; 0 if it does no work
+ * @param running the number of attempts running on this worker
+ * @param slots the number of slots on this worker, or 0 if the peer is not a worker
  * @param waitingEvents the number of events that are queued for the loop thread
  * @param knownPeers the number of peers in the directory
  * @param ledger the statistics of the outcome ledger
- * @param watches the number of open watches of jobs
- * @param listenerFailures the number of calls of the listener that ended in an exception, since the
- *     start
+ * @param watches the number of open job watches
+ * @param listenerFailures the number of listener calls that have thrown an exception since startup
  */
 public record CoordinationSnapshot(
     int activeJobs,

@@ -4,15 +4,19 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * What operators are told of the files in a store.
+ * Statistics about the files in a store, for operators.
  *
- * @param storedBytes the size of all files, each counted once for each client
- * @param resultBytes the size of the results and of the files of dead jobs, unless they were
- *     released
- * @param maxResultBytes the limit above which those are deleted after their first hour
- * @param lost how many of those this peer has deleted for lack of room since its start
- * @param disposed how many released files and payloads of successes it has deleted for that reason
- * @param blockingBackup the mark of a backup, if that keeps unused files from being deleted
+ * @param storedBytes the total size of all files, counting each file once per client
+ * @param resultBytes the total size of result files and dead jobs' files, excluding files that
+ *     their clients have released
+ * @param maxResultBytes the limit on {@code resultBytes}, above which files older than an hour are
+ *     evicted
+ * @param lost the number of result files and dead jobs' files evicted for lack of space since
+ *     startup
+ * @param disposed the number of released files and successful jobs' payload files evicted for lack
+ *     of space since startup
+ * @param blockingBackup the marker file of a backup that prevents unused files from being deleted,
+ *     if any
  */
 public record FileUsage(
     long storedBytes,

@@ -4,11 +4,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One result of the examination of a peer.
+ * The result of one diagnostic check on a peer.
  *
  * @param subject what was examined, in a few words
  * @param message the result
- * @param advice what to do, with the setting that helps; null if nothing
+ * @param advice the recommended action, including any relevant setting, or null if there is none
  * @param waitingType the work type that has waiting jobs but no worker; null for other findings
  */
 public record Finding(
@@ -25,9 +25,11 @@ public record Finding(
   public enum Severity {
     /** Something does not work. */
     ERROR,
-    /** Something may fail later. */
+    /** Something works now but may fail later. */
     WARNING,
-    /** Something is limited or absent, which may be intended, as with a machine that is off. */
+    /**
+     * Something is limited or absent, possibly on purpose, such as a machine that is switched off.
+     */
     NOTE,
     /** Nothing is wrong. */
     OK
@@ -49,18 +51,18 @@ public record Finding(
     return new Finding(Severity.ERROR, subject, message, advice);
   }
 
-  /** One part of the examination. Each bean of this type is run beside the built-in checks. */
+  /** A diagnostic check. Beans of this type are run in addition to the built-in checks. */
   @FunctionalInterface
   public interface Check {
-    /** Examines one part of the peer now. It has a thread of its own, and may wait for seconds. */
+    /** Runs the check. It runs on its own thread and may block for several seconds. */
     List<Finding> examine();
   }
 
-  /** Port: examines this peer. */
+  /** Runs all diagnostic checks on this peer. */
   public interface Doctor {
     /**
-     * Examines the peer; the worst findings come first. Dials other peers, which can need 15
-     * seconds.
+     * Runs the checks and returns the findings, most severe first. This dials other peers, which
+     * can take up to 15 seconds.
      */
     List<Finding> examine();
   }

@@ -7,12 +7,15 @@ import io.grapevine.job.WorkType;
 import io.grapevine.worker.Assignment;
 import java.util.Optional;
 
-/** Port: propagates a job's trace context from peer to peer. No method blocks or throws. */
+/** Propagates a job's trace context between peers. No method blocks or throws. */
 public interface JobTracing extends AutoCloseable {
-  /** Traces nothing. */
+  /** A no-op implementation. */
   JobTracing NONE = new JobTracing() {};
 
-  /** The trace of the calling thread, which is stored with the job that it submits. */
+  /**
+   * Returns the calling thread's trace context, which is stored with any job that the thread
+   * submits.
+   */
   default Optional<TraceParent> current() {
     return Optional.empty();
   }
@@ -25,7 +28,10 @@ public interface JobTracing extends AutoCloseable {
     return Optional.empty();
   }
 
-  /** A payload arrived with a trace. Called by any thread, before the run. */
+  /**
+   * Records the trace context that arrived with a job's payload. Called from any thread, before the
+   * run starts.
+   */
   default void awarded(Assignment assignment, TraceParent parent) {}
 
   /**
@@ -35,7 +41,7 @@ public interface JobTracing extends AutoCloseable {
     return RunTrace.NONE;
   }
 
-  /** The peer has stopped: unfinished jobs get no more events. */
+  /** Called when the peer has stopped. No further events will arrive for unfinished jobs. */
   @Override
   default void close() {}
 
@@ -52,7 +58,7 @@ public interface JobTracing extends AutoCloseable {
       return Optional.empty();
     }
 
-    /** The run did not succeed. */
+    /** Marks the run as failed. */
     default void failed(Failure failure) {}
 
     @Override

@@ -1,4 +1,4 @@
-/** The ports through which meters, traces and the doctor observe a peer. */
+/** The interfaces through which metrics, tracing and the doctor's checks observe a peer. */
 @NullMarked
 package io.grapevine.coordination.monitoring;
 

@@ -27,13 +27,13 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a request becomes a job, and hands that job to whatever stores it: this peer, a
- * transaction of the application, or a schedule.
+ * Validates job requests, and passes each accepted job to the component that stores it: this peer,
+ * an application transaction, or a schedule.
  *
- * <p>The checks have one order. A request must be valid. If the store knows its idempotency key, it
- * gets the earlier answer, even when the queue has filled up since. Then come its predecessors and
- * its callback, and last the quotas, so that a refused request uses up no rate. Thread-safe, and
- * most methods wait for the store.
+ * <p>The checks run in a fixed order. First, the request must be valid. If its idempotency key is
+ * already stored, the earlier result is returned, even if the queue has filled up since.
+ * Predecessors and the callback are checked next. Quotas come last, so that a refused request does
+ * not count against the rate limit. Thread-safe. Most methods block on the store.
  */
 public final class Admission {
   private final PeerComponents components;
@@ -42,7 +42,7 @@ public final class Admission {
   private final Quotas quotas;
   private final JobIds ids;
 
-  /** Stores a job that has been admitted, and returns the answer for its client. */
+  /** Stores an admitted job, and returns the result for the client. */
   @FunctionalInterface
   public interface Destination {
     Submission store(JobEvent.Submitted entry, JobRequest.@Nullable Key key);
@@ -58,7 +58,7 @@ public final class Admission {
             components.bounds().limits(),
             store.queue(),
             store.files(),
-            store::room,
+            store::diskSpace,
             components.clock());
     this.ids =
         new JobIds(components.network().self(), components.clock()::wallTime, components.random());
@@ -71,9 +71,9 @@ public final class Admission {
   }
 
   /**
-   * Admits a job that is written with a transaction of the application.
+   * Admits a job that is written in the application's own transaction.
    *
-   * @param isPending whether a predecessor is not in the store yet, but will be
+   * @param isPending tests whether a predecessor is about to be stored, but is not visible yet
    */
   public Submission admitInTransaction(
       JobRequest request, Predicate<JobId> isPending, Destination destination) {
@@ -98,8 +98,8 @@ public final class Admission {
   /**
    * Admits all of these jobs, or none.
    *
-   * @param destination a function that stores the jobs, and returns empty if another call has used
-   *     the keys meanwhile
+   * @param destination stores the jobs, and returns empty if a concurrent call has already used the
+   *     idempotency keys
    */
   BulkSubmission admitAll(
       List<JobRequest> requests,
@@ -119,7 +119,9 @@ public final class Admission {
         .orElseGet(() -> refusalOfAll(SchedulerDriver.unavailable(StoreFault.UNAVAILABLE)));
   }
 
-  /** Why a schedule cannot have this job; empty if it can. */
+  /**
+   * Validates the job template of a schedule. Returns the refusal, or empty if the job is valid.
+   */
   Optional<Submission> refusalOfScheduled(JobRequest request) {
     return rules.check(request).or(() -> callbackRefusal(request));
   }
@@ -138,7 +140,7 @@ public final class Admission {
     return quotas.refusalOfSize(bytes);
   }
 
-  /** A store that is seconds behind gets no new jobs, so that the accepted ones can finish. */
+  /** Rejects new jobs while store writes lag by seconds, so that accepted jobs can still finish. */
   private Optional<Submission> overload() {
     return store.isBehind()
         ? Optional.of(SchedulerDriver.unavailable(StoreFault.SLOW))
@@ -181,7 +183,7 @@ public final class Admission {
     return new BulkSubmission.Refused(0, reason);
   }
 
-  /** The answer for a request whose idempotency key the store knows; empty if it is new. */
+  /** Returns the earlier result for a stored idempotency key, or empty if the key is new. */
   public Optional<Submission> recall(JobRequest.Key key, JobRequest request) {
     try {
       return store.recall(key, id -> rules.spec(request, id));
@@ -193,7 +195,8 @@ public final class Admission {
   private Optional<BulkSubmission> recall(List<JobRequest.Key> keys, List<JobRequest> requests) {
     List<Job> jobs = new ArrayList<>();
     for (JobRequest.Key key : keys) {
-      // A day after the call, some of its jobs may be forgotten before the first one.
+      // Idempotency keys expire after a day, but not all at once. If the first key is still stored
+      // and a later one is missing, the original response cannot be rebuilt, so report a conflict.
       Optional<Submission> answer =
           recall(key, requests.get(jobs.size()))
               .or(
@@ -210,7 +213,7 @@ public final class Admission {
     return jobs.isEmpty() ? Optional.empty() : Optional.of(new BulkSubmission.Accepted(jobs, all));
   }
 
-  /** Creates the job for a valid request, with a new id. That stores nothing. */
+  /** Creates the job for a valid request and assigns it a new id. Does not store the job. */
   JobSpec jobFor(JobRequest request) {
     JobOptions traced =
         request.options().toBuilder().trace(components.tracing().current().orElse(null)).build();
@@ -226,13 +229,13 @@ public final class Admission {
     return ids.next();
   }
 
-  /** The first entry of a job's history, as of now. */
+  /** Creates the first entry of a job's history, timestamped with the current time. */
   public JobEvent.Submitted entry(JobSpec job) {
     return new JobEvent.Submitted(
         job.id(), components.clock().wallTime(), job, components.network().self());
   }
 
-  /** The rules for children, which belong to work that was admitted already. */
+  /** Returns the admission policy for child jobs, whose parents have already been admitted. */
   ChildPolicy childPolicy(SchedulerDriver scheduler) {
     return new ChildAdmission(
         this,

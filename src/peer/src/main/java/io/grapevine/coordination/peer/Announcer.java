@@ -18,8 +18,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Announces the work types and the load of this peer: often at the start, later once per {@link
- * Announcement#interval}, and within a second after a change of the work types or the code.
+ * Announces this peer's work types and load: frequently after startup, then once per {@link
+ * Announcement#interval}, and within a second of any change to its work types or code version.
  */
 final class Announcer implements DeadlineListener {
   private static final Duration FIRST_INTERVAL = Duration.ofSeconds(1);
@@ -44,8 +44,8 @@ final class Announcer implements DeadlineListener {
   }
 
   /**
-   * Brings the next announcement forward, because a new peer does not know this one yet. It does
-   * nothing in a large network.
+   * Brings the next announcement forward, because a peer that has just joined does not know this
+   * peer yet. Does nothing in a large network.
    */
   void peerJoined(Instant now) {
     if (isInLargeNetwork) {
@@ -65,7 +65,7 @@ final class Announcer implements DeadlineListener {
   public void deadlineReached(Instant now) {
     Announcement latest = announcement.get();
     isInLargeNetwork = latest.isOfLargeNetwork();
-    // The interval may have shrunk with the network.
+    // If peers have left, the announcement interval may now be shorter.
     due = min(due, announcedAt.plus(latest.interval().multipliedBy(2)));
     if (!now.isBefore(due)) {
       interval = isInLargeNetwork ? jittered(latest, now) : min(interval, latest.interval());
@@ -79,8 +79,8 @@ final class Announcer implements DeadlineListener {
       announce(latest);
     }
     // Align to the full second, like RecentActivity, so that an idle loop wakes only once for both.
-    Instant look = now.truncatedTo(ChronoUnit.SECONDS).plusSeconds(1);
-    next = min(look, due);
+    Instant nextCheck = now.truncatedTo(ChronoUnit.SECONDS).plusSeconds(1);
+    next = min(nextCheck, due);
   }
 
   /** Returns 0.5 to 1.5 times the interval, so that peers that started together drift apart. */

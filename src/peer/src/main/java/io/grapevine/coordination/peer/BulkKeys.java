@@ -7,14 +7,14 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * The idempotency keys of jobs that are submitted together. The first job has the client's key, and
- * each other one a key that is derived from that one. All have the fingerprint of the whole call,
- * so a repetition finds each job, and any other call with that key is a conflict.
+ * Derives the idempotency keys for a bulk submission. The first job uses the client's key, and the
+ * other jobs use keys derived from it. All keys share the fingerprint of the whole call, so
+ * repeating the call finds every job, while a different call with the same key is a conflict.
  */
 final class BulkKeys {
   private BulkKeys() {}
 
-  /** The keys of all jobs in their order; empty if their client has given none. */
+  /** Returns one key per job, in order, or an empty list if the client supplied no key. */
   static List<JobRequest.Key> of(List<JobRequest> requests) {
     String first = requests.getFirst().key().map(JobRequest.Key::value).orElse(null);
     if (first == null) {

@@ -18,8 +18,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which children a parent may have, and what they inherit. No quota or rate applies, since
- * they are accepted work.
+ * Validates child jobs and determines what they inherit from their parent. Quotas and rate limits
+ * do not apply, because the parent has already been accepted.
  */
 record ChildAdmission(
     Admission admission,
@@ -31,16 +31,17 @@ record ChildAdmission(
   @Override
   public Optional<String> refusal(Job parent, Child child) {
     if (parent.spec().isBatch()) {
-      return Optional.empty(); // Its submission was checked with all items.
+      return Optional.empty(); // All items were validated when the batch was submitted.
     }
 
     if (child.isLast() && catalog().inspectsPayloads(child.type())) {
       return Optional.of(
-          "cannot be a last step, because a payload of %s has requirements or secrets"
+          "cannot be a last step, because payloads of type %s can contain requirements or secrets"
               .formatted(child.type()));
     }
     JobRequest request = request(parent.spec(), child);
-    // The list of a retry has passed before, and the files of its successes are gone.
+    // A retry reuses a child list that has already been validated. Skip the payload check, because
+    // the files of children that succeeded may have been deleted.
     boolean isRepeated = parent.attempts().isEmpty() && child.payload().files().isLone();
     return (child.isLast() || isRepeated ? rules.checkOptions(request) : rules.check(request))
         .map(RequestRules::describe);

@@ -16,10 +16,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Translates the times in histories between the scheduler, which has a {@link MonotonicClock}, and
- * the store, which has the wall clock. For example, after a sleep of eight hours the scheduler's
- * 22:00 is stored as 06:00, and read back as 22:00. Usually the clocks agree, and nothing is
- * copied.
+ * Converts history timestamps between the scheduler, which uses a {@link MonotonicClock}, and the
+ * store, which uses the wall clock. For example, after the machine has slept for eight hours, the
+ * scheduler's 22:00 is stored as 06:00 and read back as 22:00. Usually the clocks agree, and
+ * nothing is copied.
  *
  * @param by the offset that is added to each time
  */

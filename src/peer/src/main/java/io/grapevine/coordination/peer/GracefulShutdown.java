@@ -22,26 +22,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ends the work of a peer before it stops, in two phases that share the drain limit. First its own
- * worker finishes what it runs. The requester carries on meanwhile, because those handlers may
- * submit jobs and wait for other workers. Then the requester awards no more jobs, and waits for the
- * running ones.
+ * Drains a peer before it stops, in two phases that share the drain limit. First, the local worker
+ * finishes its running jobs. The requester keeps operating during this phase, because those
+ * handlers may submit jobs and wait for other workers. Then the requester stops awarding jobs, and
+ * waits for the running ones to finish.
  *
- * <p>At the limit, unfinished jobs stay in the store for the next start or another requester, and
- * their workers continue. The runs of this worker go back to their requesters. Without a durable
- * store, unfinished jobs are cancelled.
+ * <p>When the limit is reached, unfinished jobs stay in the store for the next start or for another
+ * requester, and their remote workers keep running. Jobs running on the local worker are handed
+ * back to their requesters. If the store is not durable, unfinished jobs are cancelled.
  */
 final class GracefulShutdown {
   private static final Logger LOG = LoggerFactory.getLogger(GracefulShutdown.class);
 
-  /** Longest wait until the last entries are written and the last messages sent. */
+  /** Maximum time to wait for the final history entries to be written and messages to be sent. */
   private static final Duration SENDING_LIMIT = Duration.ofSeconds(2);
 
-  /** So many of the newest jobs are searched for waiting ones. Older ones vanish with the store. */
+  /**
+   * Maximum number of recent jobs to scan for waiting jobs to cancel. Older jobs are simply
+   * discarded with the temporary store.
+   */
   private static final int MAX_CANCELLED = 1_000;
 
   private static final String STOPPED =
-      "The peer that had this job was stopped, and its store was temporary.";
+      "The peer that accepted this job was stopped, and its store was temporary.";
 
   private final PeerComponents components;
   private final EventLoop loop;
@@ -89,7 +92,7 @@ final class GracefulShutdown {
     return finished.getCount() == 0;
   }
 
-  /** Waits for the latch, but not past the limit or the end of the drain. */
+  /** Waits for the latch, but returns early if the timeout elapses or the drain completes. */
   void awaitUnlessOver(CountDownLatch latch, Duration limit) throws InterruptedException {
     waits.add(latch);
     try {
@@ -99,7 +102,10 @@ final class GracefulShutdown {
     }
   }
 
-  /** Begins the second phase, or ends the wait. Called on the loop thread after each iteration. */
+  /**
+   * Starts the second drain phase once the worker is idle, and completes the drain once the
+   * requester is idle too. Called on the loop thread after each iteration.
+   */
   void checkIdle() {
     if (worker.isDrained()) {
       scheduler.drain();
@@ -110,7 +116,7 @@ final class GracefulShutdown {
     }
   }
 
-  /** Ends the wait for running jobs, as if the drain limit had passed. */
+  /** Stops waiting for running jobs, as if the drain limit had been reached. */
   void hurry() {
     idleOrHurried.countDown();
   }
@@ -118,7 +124,7 @@ final class GracefulShutdown {
   private void stopWork() throws InterruptedException {
     boolean hasRuns = worker.load().running() > 0;
     LOG.warn(
-        "peer {} stops with {} unfinished jobs and {} runs",
+        "Peer {} is stopping with {} unfinished jobs and {} running attempts",
         components.network().self(),
         scheduler.load().unfinished(),
         worker.load().running());
@@ -134,7 +140,8 @@ final class GracefulShutdown {
             scheduler.handle(new SchedulerEvent.CancelAll(STOPPED));
           }
         });
-    // The own scheduler must store that its jobs were handed back, or they would count as lost.
+    // Wait for the local scheduler to record that its jobs were handed back. Otherwise those
+    // attempts would count as lost.
     CountDownLatch sent = hasRuns ? idle : new CountDownLatch(1);
     if (!hasRuns) {
       loop.post(EventPriority.COMMANDS, sent::countDown);
@@ -142,7 +149,7 @@ final class GracefulShutdown {
     sent.await(SENDING_LIMIT.toNanos(), TimeUnit.NANOSECONDS);
   }
 
-  /** Ends the jobs that wait in the store, of which the scheduler knows only the lanes. */
+  /** Cancels the unclaimed jobs in the store, which the scheduler does not track individually. */
   private void cancelWaitingJobs() throws InterruptedException {
     JobStore store = components.store();
     try {
@@ -165,7 +172,7 @@ final class GracefulShutdown {
         ended.await(SENDING_LIMIT.toNanos(), TimeUnit.NANOSECONDS);
       }
     } catch (StoreAccessException failed) {
-      LOG.warn("the waiting jobs cannot be cancelled: {}", failed.getMessage());
+      LOG.warn("Could not cancel the waiting jobs: {}", failed.getMessage());
     }
   }
 

@@ -12,7 +12,7 @@ import java.util.random.RandomGenerator;
 final class JobIds {
   private static final int COUNTER_LIMIT = 1 << 12;
 
-  /** The counter starts in its lower half, so that there is room to count. */
+  /** The counter starts in the lower half of its range, so that it does not overflow right away. */
   private static final int COUNTER_START_LIMIT = COUNTER_LIMIT / 2;
 
   private final PeerId requester;
@@ -27,7 +27,9 @@ final class JobIds {
     this.random = random;
   }
 
-  /** Makes all further ids higher than a stored one, even if the clock was set back since. */
+  /**
+   * Ensures that all later ids sort after the given stored id, even if the clock has been set back.
+   */
   synchronized void continueAfter(JobId stored) {
     millis = stored.epochMillis();
     counter = COUNTER_LIMIT - 1;

@@ -12,11 +12,11 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The open watches of jobs. Safe for use by many threads. */
+/** Tracks the subscribers to job events. Thread-safe. */
 final class JobWatches {
   private static final Logger LOG = LoggerFactory.getLogger(JobWatches.class);
 
-  /** Most watches at once. Each belongs to an open connection of a client. */
+  /** Maximum number of concurrent watches. Each one belongs to an open client connection. */
   static final int MAX_WATCHES = 10_000;
 
   private final ConcurrentMap<JobId, List<Entry>> byJob = new ConcurrentHashMap<>();
@@ -26,7 +26,7 @@ final class JobWatches {
   /**
    * Adds a watch.
    *
-   * @throws IllegalStateException if there are too many
+   * @throws IllegalStateException if too many watches are open
    */
   Watch add(JobId job, Consumer<JobEvent> consumer) {
     if (open.incrementAndGet() > MAX_WATCHES) {
@@ -44,20 +44,21 @@ final class JobWatches {
     return () -> remove(job, entry);
   }
 
-  /** Adds a watch of all jobs. There is no limit, because only parts of this peer use it. */
+  /** Adds a watch for all jobs. No limit applies, because only internal components use this. */
   Watch addForAll(Consumer<JobEvent> consumer) {
     Entry entry = new Entry(consumer);
     forAll.add(entry);
     return () -> forAll.remove(entry);
   }
 
-  /** Whether this job has a watch of its own. */
+  /** Whether a watch is open for this specific job. */
   boolean has(JobId job) {
     return byJob.containsKey(job);
   }
 
   /**
-   * Notifies the watches of a job and those of all jobs. A consumer that throws loses its watch.
+   * Notifies the job's watches and the watches for all jobs. A consumer that throws is
+   * unsubscribed.
    */
   void notify(JobEvent event) {
     notifyOfJob(event);
@@ -77,7 +78,7 @@ final class JobWatches {
     try {
       entry.consumer.accept(event);
     } catch (RuntimeException failure) {
-      LOG.debug("a watch of job {} failed and is closed", event.job(), failure);
+      LOG.debug("A watch on job {} threw an exception and was closed", event.job(), failure);
       close.run();
     }
   }

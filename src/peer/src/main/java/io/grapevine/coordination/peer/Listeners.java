@@ -9,7 +9,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notifies all listeners, also if one of them fails. Exceptions are counted, and the first one is
+ * Notifies all listeners, even if one of them throws. Exceptions are counted, and the first one is
  * logged.
  */
 final class Listeners {
@@ -22,7 +22,7 @@ final class Listeners {
     this.all = List.copyOf(all);
   }
 
-  /** Calls that ended in an exception. */
+  /** The number of listener calls that have thrown an exception. */
   long failures() {
     return failures.get();
   }

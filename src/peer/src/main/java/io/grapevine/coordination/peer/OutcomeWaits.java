@@ -22,15 +22,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.Gatherers;
 
-/** Lets clients wait until the outcome of a job is durable, also after they have cancelled it. */
+/** Lets clients wait until a job's outcome is durable, including after a cancellation. */
 final class OutcomeWaits implements AutoCloseable {
   /**
-   * How often one query looks at all awaited jobs. If another requester on the same database ends
-   * the job, the notification may get lost.
+   * Interval for polling all awaited jobs. Polling is needed because the notification may be lost
+   * when another requester on the same database finishes the job.
    */
   private static final Duration RECHECK_INTERVAL = Duration.ofMillis(500);
 
-  /** Longest wait of a client for the write of a cancelled job's outcome. */
+  /** Maximum time that a client waits for a cancelled job's outcome to be written. */
   private static final Duration CANCEL_LIMIT = Duration.ofSeconds(8);
 
   private static final Duration OTHER_REQUESTER_LIMIT = Duration.ofSeconds(2);
@@ -41,7 +41,7 @@ final class OutcomeWaits implements AutoCloseable {
   private final JobWatches watches;
   private final GracefulShutdown shutdown;
 
-  /** Cancellations that wait for the loop thread, so that repeated ones do not pile up. */
+  /** Cancellations already queued for the loop thread, tracked to avoid queuing duplicates. */
   private final Set<CancelRequested> cancelling = ConcurrentHashMap.newKeySet();
 
   private final Set<Waiter> waiters = ConcurrentHashMap.newKeySet();
@@ -75,8 +75,9 @@ final class OutcomeWaits implements AutoCloseable {
   }
 
   /**
-   * Cancels a job that this peer's scheduler does not have. The request itself is durable, so the
-   * wait only lets the client see the outcome, which usually follows at once.
+   * Cancels a job that the local scheduler does not own. Storing the request is enough to guarantee
+   * the cancellation. The brief wait only lets the client see the outcome, which usually follows
+   * immediately.
    */
   private void cancelElsewhere(CancelRequested request) {
     store.requestCancellations(List.of(request));
@@ -88,14 +89,14 @@ final class OutcomeWaits implements AutoCloseable {
   }
 
   /**
-   * Waits until the outcome is durable, since a restart would otherwise run the job that its client
-   * has cancelled. The request is repeated meanwhile: after a take-over, the store assigns a job to
-   * this peer before the scheduler knows about it.
+   * Cancels a job that the local scheduler owns, and waits until the outcome is durable, because a
+   * restart would otherwise run the job again. The request is resent while waiting, because after a
+   * takeover the store assigns a job to this peer before the scheduler knows about it.
    *
-   * @return false if the job has returned to the store before the request arrived
+   * @return false if the job was returned to the store before the request arrived
    */
   private boolean cancelHere(CancelRequested request) {
-    // Note the store's health now, so that a fault that clears during the wait is still reported.
+    // Read the store's health first, so that a fault that clears during the wait is still reported.
     StoreFault fault = store.health().fault();
     try {
       for (long left = fault == null ? CANCEL_LIMIT.dividedBy(RECHECK_INTERVAL) : 1;
@@ -138,7 +139,8 @@ final class OutcomeWaits implements AutoCloseable {
     long deadline = System.nanoTime() + limit.toNanos();
     while (true) {
       CountDownLatch ended = new CountDownLatch(1);
-      // The watch begins before the look, so that no outcome falls between the two.
+      // Subscribe before reading the job, so that an outcome stored between the two steps is not
+      // missed.
       try (Watch _ = watchEnd(id, ended::countDown)) {
         Optional<Job> job = store.find(id);
         Duration left = Duration.ofNanos(deadline - System.nanoTime());

@@ -19,23 +19,23 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * The parts of one peer. Its builder is staged, so a missing part is a compile error.
+ * The components of a peer. The builder is staged, so a missing component is a compile error.
  *
  * @param network the network that exchanges messages with other peers; closed with the peer
  * @param catalog the work types that the peer knows
- * @param worker the limits of its own work
- * @param runner the runner of this peer's own work; closed with the peer
- * @param bounds the limits and defaults of its jobs
- * @param listeners the listeners that get all events of the peer
- * @param probe the probe that measures the load of the machine
- * @param clock a clock that no other peer shares, because it jumps forward when this peer is idle
- * @param random the source of randomness for job ids and reservations; safe for use by many
- *     threads, and seeded anew at each start, since other peers remember the ids
- * @param version the version of the software; other peers see it
+ * @param worker the configuration of the local worker
+ * @param runner runs the local worker's jobs; closed with the peer
+ * @param bounds the limits and defaults for submitted jobs
+ * @param listeners receive all of the peer's events
+ * @param probe measures the machine's load
+ * @param clock this peer's monotonic clock
+ * @param random the source of randomness for job ids and reservations. It must be thread-safe and
+ *     seeded differently on each start, because other peers remember the ids
+ * @param version the software version, which is announced to other peers
  * @param names the names of all peers
- * @param results the store that keeps the results of its own work until they are acknowledged
- * @param tracing the tracing that gives a new job the trace of its submitter
- * @param callbacks the component that checks the callbacks of new jobs
+ * @param results stores the local worker's results until they are acknowledged
+ * @param tracing propagates the submitter's trace context to new jobs
+ * @param callbacks validates the callbacks of new jobs
  */
 @RecordBuilder
 @RecordBuilder.Options(builderMode = RecordBuilder.BuilderMode.STAGED)

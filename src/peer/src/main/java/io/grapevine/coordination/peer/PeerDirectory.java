@@ -18,13 +18,13 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * The peers that have announced themselves recently, without those that have disconnected since.
- * Safe for use by many threads. No decision may depend on it, because one attacker can announce
- * many identities.
+ * The peers that have announced themselves recently and have not disconnected since. Thread-safe.
+ * It must not be trusted for decisions, because an attacker can announce many identities.
  *
- * <p>In a large network the directory has only a part of the peers, because it is full or has not
- * listened for a whole interval yet. So it estimates their number. If it has all announcements of
- * the last 20 s, and one of them states an interval of 600 s, that one stands for 30 peers.
+ * <p>In a large network the directory holds only a sample of the peers, because it is full or has
+ * not yet listened for a full announcement interval. It therefore estimates peer counts. For
+ * example, if it holds all announcements from the last 20 s, a peer that announces every 600 s is
+ * counted as 30 peers.
  */
 final class PeerDirectory {
   /** The grace period during which a disconnected peer stays listed, so that it can reconnect. */
@@ -39,26 +39,27 @@ final class PeerDirectory {
   /** The known peers, with the least recently announced one first. */
   private final LinkedHashMap<PeerId, KnownPeer> peers = new LinkedHashMap<>();
 
-  /** The time of disconnection of each known peer that has not come back since. */
+  /** The disconnect time of each known peer that has not reconnected since. */
   private final Map<PeerId, Instant> disconnected = new HashMap<>();
 
-  /** The directory has all announcements since this time. */
+  /** The start of the period for which the directory holds every announcement received. */
   private Instant completeSince = Instant.EPOCH;
 
-  /** Estimates of the peers with each work type, and of all peers. */
+  /** The estimated number of peers per work type. */
   private final Map<WorkType, Double> counts = new HashMap<>();
 
   private double total;
   private Instant recountAt = Instant.MIN;
 
   /**
-   * @param names the stored names, which keep the name of a peer after it is removed here
-   * @param maxSize the maximum number of peers that are kept; the one that has been silent longest
-   *     is removed first, this peer never
+   * @param names the persistent name registry, which retains a peer's name after it leaves the
+   *     directory
+   * @param maxSize the maximum number of peers. The peer that has been silent longest is evicted
+   *     first, but never the local peer
    * @param timeToLive how long a silent peer is remembered. It is scaled up for a peer that
    *     announces less often than the minimum interval
-   * @param wallOffset a function that turns the monotonic times of this class into those that are
-   *     stored with the names
+   * @param wallOffset supplies the offset that converts this class's monotonic times to the
+   *     wall-clock times stored with the names
    */
   PeerDirectory(
       PeerNames names,
@@ -73,7 +74,7 @@ final class PeerDirectory {
     this.wallOffset = wallOffset;
   }
 
-  /** Adds or updates a peer; true if it was not listed. */
+  /** Adds or updates a peer. Returns true if it was not listed before. */
   synchronized boolean heard(Announcement announcement, Instant now) {
     PeerId peer = announcement.peer();
     names.heard(peer, announcement.name(), now.plus(wallOffset.get()));
@@ -81,8 +82,8 @@ final class PeerDirectory {
     forgetSilent(now);
     boolean isNew = !isListed(peer, now);
     if (isNew) {
-      // Only now does an announcement show that the peer is back. One that arrives during the grace
-      // period may have been sent before the disconnect.
+      // Treat an announcement as proof that the peer is back only once the grace period is over.
+      // One that arrives sooner may have been sent before the disconnect.
       disconnected.remove(peer);
     }
     if (peers.keySet().stream().allMatch(self::equals)) {
@@ -101,7 +102,7 @@ final class PeerDirectory {
     remove(oldest.announcement().peer());
   }
 
-  /** The peer is connected again. */
+  /** Records that a peer has reconnected. */
   synchronized void connected(PeerId peer) {
     disconnected.remove(peer);
   }
@@ -128,7 +129,7 @@ final class PeerDirectory {
     disconnected.remove(peer);
   }
 
-  /** All listed peers, in the order of their ids. */
+  /** All listed peers, sorted by id. */
   synchronized List<KnownPeer> all(Instant now) {
     forgetSilent(now);
     List<KnownPeer> all = new ArrayList<>(peers.values());
@@ -144,7 +145,8 @@ final class PeerDirectory {
   }
 
   /**
-   * Whether a peer announces the type of these jobs, and attributes that meet their requirements.
+   * Whether any peer announces the given work type and has attributes that meet the given
+   * requirements.
    */
   synchronized boolean announces(Kind kind, Instant now) {
     return kind.requirements().isEmpty()
@@ -156,7 +158,9 @@ final class PeerDirectory {
                 peer -> kind.requirements().stream().allMatch(it -> it.isMetBy(peer.attributes())));
   }
 
-  /** The interval at which this peer should announce itself, if it has these work types. */
+  /**
+   * The interval at which this peer should announce itself, given the work types that it offers.
+   */
   synchronized Duration interval(Set<WorkType> types, Instant now) {
     recount(now);
     int all = (int) Math.round(total);
@@ -164,7 +168,7 @@ final class PeerDirectory {
         all, types.stream().mapToInt(type -> capable(type, now)).min().orElse(all));
   }
 
-  /** Renews the estimates, at most once a second. */
+  /** Recomputes the estimates, at most once a second. */
   private void recount(Instant now) {
     if (now.isBefore(recountAt)) {
       return;

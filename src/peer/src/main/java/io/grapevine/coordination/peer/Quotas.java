@@ -7,7 +7,7 @@ import io.grapevine.coordination.queue.StoreLimits;
 import io.grapevine.coordination.queue.StoredQueue;
 import io.grapevine.coordination.queue.StoredQueue.Size;
 import io.grapevine.coordination.store.JobFiles;
-import io.grapevine.files.DiskRoom;
+import io.grapevine.files.DiskSpace;
 import io.grapevine.job.data.Blob;
 import io.grapevine.limits.BoundedMap;
 import io.grapevine.limits.RateLimit;
@@ -20,28 +20,30 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Applies the {@link StoreLimits} to new jobs, so that no client can crowd out the others. It is
- * the same for jobs that are due and for those that are not. Safe for use by many threads.
+ * Applies the {@link StoreLimits} to new jobs, so that no client can crowd out the others. The
+ * limits apply to due and scheduled jobs alike. Thread-safe.
  */
 final class Quotas {
 
   /**
-   * The rates of so many clients are remembered. One that is forgotten begins with a full bucket.
+   * Maximum number of clients whose rate limit is tracked. An evicted client starts again with a
+   * full token bucket.
    */
   private static final int MAX_CLIENTS = 10_000;
 
   /**
-   * Old keys are deleted well before this, so a client gets here only with keys that have to stay.
+   * Hard limit on idempotency keys per client. Retention starts deleting old keys at half this
+   * number, so a client reaches the limit only if its keys cannot be deleted yet.
    */
   private static final long MAX_KEYS = 2 * StoredQueue.MAX_KEYS;
 
   private static final Duration FULL_RETRY_AFTER = Duration.ofSeconds(10);
 
-  /** The bytes that the rows of a job take besides its payload, approximately. */
+  /** Approximate size of a job's database rows in bytes, excluding the payload. */
   private static final int ROW_BYTES = 2 << 10;
 
   private final StoreLimits limits;
-  private final Supplier<DiskRoom> disk;
+  private final Supplier<DiskSpace> disk;
   private final StoredQueue queue;
   private final JobFiles files;
   private final InstantSource clock;
@@ -51,7 +53,7 @@ final class Quotas {
       StoreLimits limits,
       StoredQueue queue,
       JobFiles files,
-      Supplier<DiskRoom> disk,
+      Supplier<DiskSpace> disk,
       InstantSource clock) {
     this.disk = disk;
     this.limits = limits;
@@ -61,8 +63,8 @@ final class Quotas {
   }
 
   /**
-   * Why jobs of one client are refused; empty if they may be stored. They then count against the
-   * client's rate.
+   * Checks one client's jobs against the quotas. Returns the refusal, or empty if the jobs may be
+   * stored, in which case they count against the client's rate limit.
    */
   Optional<Submission> refusal(List<JobRequest> requests) {
     JobRequest request = requests.getLast();
@@ -89,24 +91,27 @@ final class Quotas {
     return charge(
         request.client(),
         fileBytes,
-        lackOfRoom(request.client(), added, fileBytes)
+        checkCapacity(request.client(), added, fileBytes)
             .or(() -> useRate(request.client(), requests.size())));
   }
 
-  /** Why a client may not upload a file; empty if it may. The file then counts in its quota. */
+  /**
+   * Checks an upload against the quotas. Returns the refusal, or empty if the upload is allowed, in
+   * which case it is charged to the client.
+   */
   Optional<Submission> refusal(String client, Blob upload) {
     long bytes = files.newBytes(client, Stream.of(upload));
     return charge(
-        client, bytes, refusalOfSize(bytes).or(() -> lackOfRoom(client, Size.ZERO, bytes)));
+        client, bytes, refusalOfSize(bytes).or(() -> checkCapacity(client, Size.ZERO, bytes)));
   }
 
-  /** Why even an empty queue would refuse so many bytes; empty if it would not. */
+  /** Returns a refusal if the given size would exceed the limits even with an empty queue. */
   Optional<Submission> refusalOfSize(long bytes) {
     long limit = Math.min(limits.client().bytes(), limits.store().bytes());
     String name =
         limit == limits.client().bytes()
             ? "grapevine.jobs.max-client-waiting-size"
-            : "grapevine.jobs.max-waiting-size, which is at most 256MB with the store memory";
+            : "grapevine.jobs.max-waiting-size, which is capped at 256MB for the in-memory store";
     return bytes <= limit
         ? Optional.empty()
         : Optional.of(
@@ -122,28 +127,32 @@ final class Quotas {
     return refusal;
   }
 
-  /** A client's files always count in its own quota, but otherwise they stop only further files. */
-  private Optional<Submission> lackOfRoom(String client, Size added, long fileBytes) {
+  /**
+   * Checks disk space and the size quotas. A client's files always count against its own quota, but
+   * against the disk and store limits only if the request adds more files.
+   */
+  private Optional<Submission> checkCapacity(String client, Size added, long fileBytes) {
     Size used = queue.size(client).plus(added);
     long usedByFiles = files.neededBytes(client) + fileBytes;
-    long room = disk.get().forNewJobs();
-    if (room <= 0) {
+    long available = disk.get().forNewJobs();
+    if (available <= 0) {
       return Optional.of(new Submission.StorageUnavailable(StoreFault.FULL, FULL_RETRY_AFTER));
     }
     if (used.bytes() + used.jobs() * ROW_BYTES + (fileBytes > 0 ? usedByFiles : 0)
-        > room + files.disposableBytes()) {
+        > available + files.disposableBytes()) {
       return Optional.of(
           new Submission.OverQuota(
-              "The unfinished jobs of this client would fill more of this peer's disk than they"
-                  + " leave free. Wait for jobs to end, cancel some, or send less.",
+              "This client's unfinished jobs would use more disk space on this peer than would"
+                  + " remain free. Wait for jobs to finish, cancel some, or send less data.",
               FULL_RETRY_AFTER));
     }
     if (exceeds(used.plus(new Size(0, usedByFiles)), limits.client())) {
       return Optional.of(
           new Submission.OverQuota(
-              ("This request would exceed its client's quota of %s unfinished jobs or %s bytes of"
-                   + " payloads. The files of results and of dead jobs count for an hour too. Wait"
-                   + " for jobs to end, cancel, release or delete some, or send less.")
+              ("This request would exceed the client's quota of %s unfinished jobs or %s bytes of"
+                   + " payloads. Result files and dead jobs' files also count towards the quota for"
+                   + " one hour. Wait for jobs to finish; cancel, release or delete some; or send"
+                   + " less data.")
                   .formatted(limits.client().jobs(), limits.client().bytes()),
               FULL_RETRY_AFTER));
     }
@@ -168,7 +177,7 @@ final class Quotas {
         ? Optional.empty()
         : Optional.of(
             new Submission.OverQuota(
-                "This client submits too fast. The limit for one client is %s jobs per second, and %s at once."
+                "This client is submitting too fast. The limit per client is %s jobs per second, with bursts of up to %s."
                     .formatted(perSecond, 2 * perSecond),
                 rate.untilNext(now)));
   }

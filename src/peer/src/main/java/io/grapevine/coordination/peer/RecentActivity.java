@@ -20,7 +20,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.IntSupplier;
 
-/** The activity of the last hour, in memory. The loop thread records; any thread may read. */
+/**
+ * In-memory job statistics for the last hour. Updated on the loop thread and readable from any
+ * thread.
+ */
 final class RecentActivity implements CoordinationListener, DeadlineListener {
   private static final Duration KEPT = Duration.ofHours(1);
   private static final int MAX_SCHEDULED_JOBS = 100_000;

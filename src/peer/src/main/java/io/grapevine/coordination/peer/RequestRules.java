@@ -44,8 +44,8 @@ import java.util.stream.Gatherers;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks requests against the limits of this peer and the schemas of their work types, and makes
- * jobs of them. Runs on the threads of the requests, so that a large payload delays no other job.
+ * Validates requests against this peer's limits and the work types' schemas, and converts them to
+ * jobs. Runs on the request threads, so that a large payload does not delay other jobs.
  */
 final class RequestRules {
 
@@ -55,8 +55,8 @@ final class RequestRules {
   /** How far ahead a job can be scheduled. */
   private static final Duration MAX_DELAY = Duration.ofDays(3_650);
 
-  /** The validation of a batch stops after this many errors. */
-  private static final int MAX_FAULTS = 20;
+  /** Maximum number of validation errors to collect for a batch. */
+  private static final int MAX_ERRORS = 20;
 
   private final CoordinationConfig config;
   private final WorkCatalog catalog;
@@ -71,12 +71,12 @@ final class RequestRules {
     this.catalog = catalog;
   }
 
-  /** Why the request cannot become a job; empty if it can. */
+  /** Validates a request. Returns the refusal, or empty if the request is valid. */
   Optional<Submission> check(JobRequest request) {
     return checkRole().or(() -> checkOptions(request)).or(() -> checkPayload(request));
   }
 
-  /** The refusal of a peer that is no requester. */
+  /** Returns a refusal if this peer is not configured as a requester. */
   Optional<Submission> checkRole() {
     if (config.queue().maxActive() == 0) {
       return Optional.of(
@@ -86,14 +86,14 @@ final class RequestRules {
     return Optional.empty();
   }
 
-  /** A refusal by {@link #check}, as the rest of a sentence about the job. */
+  /** Formats a refusal from {@link #check} as a sentence fragment whose subject is the job. */
   static String describe(Submission refusal) {
     return switch (refusal) {
       case Submission.InvalidPayload(List<PayloadError> errors) ->
-          "has a wrong payload: %s %s"
+          "has an invalid payload: %s %s"
               .formatted(errors.getFirst().pointer(), errors.getFirst().detail());
       case Submission.OutOfRange(String field, String detail) ->
-          "has a wrong option: %s %s".formatted(field, detail);
+          "has an invalid option: %s %s".formatted(field, detail);
       default -> "cannot be accepted by this peer";
     };
   }
@@ -136,12 +136,15 @@ final class RequestRules {
         : Optional.of(new Submission.InvalidPayload(errors));
   }
 
-  /** The payload does not exist yet, so only the worker can check it against the schema. */
+  /**
+   * Validates a job whose payload will be another job's result. That payload does not exist yet, so
+   * only the worker can check it against the schema.
+   */
   private Optional<Submission> checkChained(JobRequest request) {
     if (catalog.inspectsPayloads(request.type())) {
       return outOfRange(
           "payloadFrom",
-          "cannot be used for %s, whose payload has requirements or secrets. Wait for the result, and submit it as the payload"
+          "cannot be used for %s, whose payloads can contain requirements or secrets. Wait for the result, and submit it as the payload"
               .formatted(request.type()));
     }
     return Optional.empty();
@@ -155,7 +158,8 @@ final class RequestRules {
     if (key != null && !request.options().predecessors().isEmpty()) {
       return outOfRange(
           "uniqueKey",
-          "must be left out with after, afterAny or payloadFrom, which a duplicate would lose");
+          "must be left out with after, afterAny or payloadFrom, because a duplicate would lose"
+              + " those dependencies");
     }
     return key == null || Concurrency.isKey(key)
         ? Optional.empty()
@@ -165,12 +169,13 @@ final class RequestRules {
   private Optional<Submission> checkRequirements(JobRequest request) {
     Requirements own = request.options().requirements();
     int count = own.hard().size() + own.soft().size();
-    int room =
+    int allowed =
         Requirements.MAX_COUNT - (count == 0 ? 0 : implied(request, request.payload()).size());
-    return count > room
+    return count > allowed
         ? outOfRange(
             "requirements",
-            "must be at most %s, since the payload needs the others".formatted(room))
+            "must be at most %s, because the payload's own requirements also count towards the limit"
+                .formatted(allowed))
         : Optional.empty();
   }
 
@@ -187,20 +192,23 @@ final class RequestRules {
     if (options.backoff() != null && isTooLong(options.backoff().max())) {
       return outOfRange(
           "backoff",
-          "must have pauses of at most %s, the grapevine.jobs.max-timeout of this peer"
+          "must have delays of at most %s, the grapevine.jobs.max-timeout of this peer"
               .formatted(config.maxTimeout()));
     }
     if (options.predecessors().size() > JobOptions.MAX_PREDECESSORS) {
       return outOfRange(
           options.afterAny() == null ? "after" : "afterAny",
-          "must name at most "
+          "must list at most "
               + JobOptions.MAX_PREDECESSORS
               + " jobs, in after and afterAny together");
     }
     return Optional.empty();
   }
 
-  /** The name of an option that decides whether or when a job becomes due; empty if it has none. */
+  /**
+   * Returns the name of the first option that is set and affects whether or when the job becomes
+   * due, or empty if there is none.
+   */
   static Optional<String> schedulingOption(JobOptions options) {
     Map<String, @Nullable Object> all = new LinkedHashMap<>();
     all.put("runAt", options.runAt());
@@ -213,8 +221,8 @@ final class RequestRules {
   }
 
   /**
-   * Why a job cannot wait for the jobs that it names in {@code after}; empty if it can. Waits for
-   * the store.
+   * Checks that all of the job's predecessors are valid. Returns the refusal, or empty if they are.
+   * Blocks on the store.
    */
   Optional<Submission> checkPredecessors(
       JobReader store, JobRequest request, Predicate<JobId> isPending) {
@@ -224,7 +232,7 @@ final class RequestRules {
         String list = request.options().needsSuccessOf(id) ? "after" : "afterAny";
         return outOfRange(
             id.equals(request.options().payloadFrom()) ? "payloadFrom" : list,
-            "names %s, which is no stored job or batch of this client".formatted(id));
+            "refers to %s, which is not a stored job or batch of this client".formatted(id));
       }
     }
     JobId source = request.options().payloadFrom();
@@ -232,12 +240,17 @@ final class RequestRules {
         && !isPending.test(source)
         && store.result(source).filter(it -> store.files().isAnyGone(source, it)).isPresent()) {
       return outOfRange(
-          "payloadFrom", "names %s, whose result has lost a file to retention".formatted(source));
+          "payloadFrom",
+          "refers to %s, but one of that job's result files has already been deleted"
+              .formatted(source));
     }
     return Optional.empty();
   }
 
-  /** The predecessors that these requests of one client may name. One query reads a thousand. */
+  /**
+   * Returns the valid predecessors among those listed in one client's requests. Reads up to 1,000
+   * jobs per query.
+   */
   static Set<JobId> validPredecessors(JobReader store, List<JobRequest> requests) {
     return requests.stream()
         .flatMap(request -> request.options().predecessors().stream())
@@ -253,7 +266,10 @@ final class RequestRules {
     return job.client().equals(successor.client()) && job.parent() == null;
   }
 
-  /** Fills in the defaults of this peer's own handler and then of the queue, within its limits. */
+  /**
+   * Fills unset options from the local handler's defaults and then from the queue's defaults,
+   * capped at this peer's limits.
+   */
   JobRequest withDefaults(JobRequest request, Queues.Defaults queue) {
     JobOptions wanted =
         OptionRules.withDefaults(
@@ -286,7 +302,10 @@ final class RequestRules {
     return request.withOptions(OptionRules.withDefaults(request.options(), defaults));
   }
 
-  /** The job for a valid request, with the defaults and with what its payload requires. */
+  /**
+   * Builds the job for a valid request, adding defaults and the requirements that its payload
+   * implies.
+   */
   JobSpec spec(JobRequest given, JobId id) {
     JobRequest request = given.completed();
     JobOptions asked = request.options();
@@ -299,7 +318,7 @@ final class RequestRules {
         (isBatch || asked.timeout() == null) && asked.attemptTimeout() == null;
     JobOptions options =
         asked.toBuilder()
-            // A job waits as long as it may, so that a backlog does not expire by default.
+            // Default to the maximum timeout, so that jobs in a backlog do not expire.
             .timeout(requireNonNullElse(asked.timeout(), config.maxTimeout()))
             .maxAttempts(attempts)
             .attemptTimeout(
@@ -328,7 +347,10 @@ final class RequestRules {
     return Optional.of(new Submission.OutOfRange(field, detail));
   }
 
-  /** The errors of the items, with their indexes; empty if all items are valid. */
+  /**
+   * Validates a batch's items. Returns the errors with their item indexes, or empty if all items
+   * are valid.
+   */
   private Optional<Submission> checkItems(JobRequest batch) {
     if (catalog.inspectsPayloads(batch.type())
         && (ListTypes.isChildren(batch.payload().mediaType())
@@ -342,13 +364,14 @@ final class RequestRules {
     int index = 0;
     try {
       ChildList items = new ChildList(batch.payload(), batch.type(), 0);
-      for (Child item; errors.size() < MAX_FAULTS && (item = items.next()) != null; index++) {
+      for (Child item; errors.size() < MAX_ERRORS && (item = items.next()) != null; index++) {
         if (index == JobTrees.MAX_JOBS) {
           return outOfRange("items", "must be at most " + index);
         }
         if (!item.equals(new Child(batch.type(), item.payload(), JobOptions.DEFAULTS))) {
           errors.add(
-              new PayloadError("/" + index, "must leave the type and the options to its batch"));
+              new PayloadError(
+                  "/" + index, "must not set its own type or options; set them on the batch"));
         }
         Optional<Submission> refusal =
             checkPayload(
@@ -372,9 +395,9 @@ final class RequestRules {
   }
 
   /**
-   * Returns the hard requirements that a payload implies, and that the request does not have yet.
-   * The client's own requirement on the same attribute overrides an implied one, except for
-   * resource usage, which the client cannot lower.
+   * Returns the hard requirements that a payload implies, and that the request does not already
+   * specify. The client's own requirement on the same attribute overrides an implied one, except
+   * for resource usage, which the client cannot lower.
    */
   private List<Requirement> implied(JobRequest request, Content payload) {
     Requirements own = request.options().requirements();

@@ -62,25 +62,26 @@ import org.slf4j.LoggerFactory;
  * Connects the {@link Scheduler}, which is a pure state machine, with threads, the store and the
  * network.
  *
- * <p>The scheduler takes an event and the time, and returns effects. This class gives it the events
- * one at a time on the loop thread, so the scheduler needs no locks, and it carries the effects out
- * without ever blocking that thread. An effect that takes time is only started here, and its result
- * returns later as another event. That holds for writes to the store, and for reads, which get a
- * virtual thread each.
+ * <p>The scheduler takes an event and the current time, and returns effects. This class feeds it
+ * events one at a time on the loop thread, so the scheduler needs no locks, and executes the
+ * effects without ever blocking that thread. A slow effect is only started here, and its result
+ * arrives later as another event. This applies to store writes, and to reads, which each run on a
+ * virtual thread.
  *
  * <p>For example, a request thread calls {@link #submit}, which posts {@code Submitted} and blocks
- * on a future. On the loop thread the scheduler answers with an {@code Enqueue} or a {@code Write},
- * and this class queues that at the store. When the store has committed it, the future is
- * completed, so the client gets its 202, and the scheduler gets an event that lets it release
- * whatever had to wait for durability. If the scheduler answers with {@code Rejected} instead, the
- * future gets the reason.
+ * on a future. On the loop thread, the scheduler responds with an {@code Enqueue} or a {@code
+ * Write}, which this class passes to the store. After the commit, the future completes, so the
+ * client gets its 202, and the scheduler receives an event that releases any effects that were
+ * waiting for durability. If the scheduler responds with {@code Rejected} instead, the future
+ * completes with the reason.
  *
- * <p>The scheduler is not reentrant. An event that arises while effects are being carried out is
- * queued and handled after the last of them. An exception from an effect of an attempt becomes an
- * event that fails that one job, so a defect does not stop the peer.
+ * <p>The scheduler is not reentrant. An event raised while effects are executing is queued and
+ * handled after the last effect. If an attempt's effect throws, the exception becomes an event that
+ * fails only that job, so a bug does not stop the peer.
  *
- * <p>Methods belong to the loop thread unless they say otherwise. The {@link JobStore.Ownership}
- * methods run on threads of the store, and reach the scheduler by posting events.
+ * <p>Methods must be called on the loop thread unless noted otherwise. The {@link
+ * JobStore.Ownership} methods run on the store's threads, and reach the scheduler by posting
+ * events.
  */
 final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
   private static final Logger LOG = LoggerFactory.getLogger(SchedulerDriver.class);
@@ -104,18 +105,18 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
   private final EventLoop loop;
   private final StallDetector stalls;
 
-  /** Submissions of clients that wait for the store. */
+  /** Client submissions that have not been passed to the store yet. */
   private final Map<JobId, Pending> submissions = new ConcurrentHashMap<>();
 
   /**
-   * Events that effects have caused immediately. They are handled after all effects of the current
+   * Events raised synchronously by effects. They are handled after all effects of the current
    * event.
    */
   private final Queue<SchedulerEvent> next = new ArrayDeque<>();
 
   private boolean running;
 
-  /** Whether events have come since the scheduler last looked at its waiting jobs. */
+  /** Whether events have been handled since the scheduler last dispatched its waiting jobs. */
   private boolean isDispatchDue;
 
   private volatile SchedulerLoad load;
@@ -170,9 +171,10 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
     store.own(this);
     List<List<JobEvent>> unfinished = store.unfinished();
     if (!unfinished.isEmpty()) {
-      LOG.info("{} unfinished jobs continue", unfinished.size());
+      LOG.info("Resuming {} unfinished jobs", unfinished.size());
     }
-    // A cancellation must arrive with its job, which may have been claimed only to be cancelled.
+    // Recover each job together with its pending cancellation, because the job may have been
+    // claimed only so that it could be cancelled.
     Map<JobId, SchedulerEvent.CancelRequested> cancellations = new HashMap<>();
     store.cancellations().forEach(request -> cancellations.put(request.job(), request));
     for (List<JobEvent> history : unfinished) {
@@ -195,7 +197,8 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
   }
 
   /**
-   * Stores a job without claiming it. Never waits, and the future does not fail. For any thread.
+   * Stores a job without claiming it. Never blocks, and the future never completes exceptionally.
+   * Thread-safe.
    */
   CompletableFuture<Submission> store(JobEvent.Submitted entry, JobRequest.@Nullable Key key) {
     return refusesJobs
@@ -206,9 +209,9 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
   }
 
   /**
-   * Stores jobs in one commit without claiming them, and waits for that.
+   * Stores jobs in one transaction without claiming them, and waits for the commit.
    *
-   * @return the answer to the submission, or empty if one of the keys was used before
+   * @return the result of the submission, or empty if one of the keys was used before
    */
   Optional<BulkSubmission> storeAll(List<JobEvent.Submitted> entries, List<JobRequest.Key> keys) {
     if (refusesJobs) {
@@ -240,8 +243,9 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
   }
 
   /**
-   * The submission stands in for a job that has its unique key, so that no read can fail the call
-   * after its commit.
+   * Builds the returned job from the submitted data, even if the id belongs to an existing job with
+   * the same unique key. The existing job is not read, because a failed read would fail a call
+   * whose transaction has already committed.
    */
   private static Job answer(JobEvent.Submitted entry, JobId id) {
     return Job.submitted(
@@ -266,12 +270,12 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
             });
   }
 
-  /** Reports jobs that have entered the store without being claimed. For any thread. */
+  /** Reports jobs that were stored without being claimed. May be called from any thread. */
   void enqueued(List<JobEvent.Submitted> entries) {
     loop.post(EventPriority.COMMANDS, () -> entries.forEach(this::entered));
   }
 
-  /** See {@link ChildPolicy#ended}. For any thread. */
+  /** See {@link ChildPolicy#ended}. May be called from any thread. */
   void endedInStore(List<JobEvent> history, @Nullable Outcome signed) {
     loop.post(
         EventPriority.COMMANDS,
@@ -297,7 +301,7 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
     }
   }
 
-  /** The answer to a submission that the store has not confirmed. */
+  /** The result for a submission that the store has not confirmed. */
   static Submission unavailable(StoreFault fault) {
     return new Submission.StorageUnavailable(fault, JobQueueLimits.MIN_RETRY_AFTER);
   }
@@ -311,30 +315,39 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
     };
   }
 
-  /** Why the store accepts no entry now. */
+  /** The reason why the store currently rejects writes. */
   StoreFault fault() {
     return Objects.requireNonNullElse(store.health().fault(), StoreFault.UNAVAILABLE);
   }
 
-  /** Posts an event for the scheduler; false if the loop is stopped. For any thread. */
+  /**
+   * Posts an event to the scheduler. Returns false if the loop has stopped. May be called from any
+   * thread.
+   */
   boolean post(SchedulerEvent event) {
     return loop.post(EventPriority.COMMANDS, () -> handle(event));
   }
 
-  /** What a claimed job waits for; empty if it has a worker. Waits for the loop thread. */
+  /**
+   * Returns why a claimed job is waiting, or empty if it has a worker. Blocks until the loop thread
+   * responds.
+   */
   Optional<WaitReason> waitReason(JobId job) {
     return ask(() -> scheduler.waitReason(job, clock.instant()));
   }
 
   /**
-   * What the jobs of a lane wait for; empty if the scheduler has not seen it. Waits for the loop
-   * thread.
+   * Returns why a lane's jobs are waiting, or empty if the scheduler does not know the lane. Blocks
+   * until the loop thread responds.
    */
   Optional<WaitReason> waitReason(long lane) {
     return ask(() -> scheduler.waitReason(lane, clock.instant()));
   }
 
-  /** The reason for a job of another requester; empty unless its queue is paused. */
+  /**
+   * Returns the {@code PAUSED} wait reason if the job's queue is paused, or else empty. Also works
+   * for another requester's job.
+   */
   Optional<WaitReason> pauseOf(JobSpec job) {
     var paused = new WaitReason(WaitReason.Cause.PAUSED, List.of(), List.of(), 1);
     return ask(() -> Optional.of(paused).filter(_ -> scheduler.isPaused(job)));
@@ -357,17 +370,17 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
         : Optional.empty();
   }
 
-  /** The load after the latest event. For any thread. */
+  /** The scheduler's load after the latest event. May be called from any thread. */
   SchedulerLoad load() {
     return load;
   }
 
-  /** Handles an event. For the loop thread only. */
+  /** Handles an event. Must be called on the loop thread. */
   void handle(SchedulerEvent event) {
     if (event instanceof SchedulerEvent.BidReceived) {
       listeners.notifyEach(CoordinationListener::bidReceived);
     }
-    noticeStall();
+    checkForStall();
     next.add(event);
     if (running) {
       return;
@@ -393,16 +406,16 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
     }
   }
 
-  /** Ends an iteration of the loop with one dispatch for all its events. */
+  /** Runs a single dispatch for all events that were handled in this loop iteration. */
   void endIteration() {
-    noticeStall();
+    checkForStall();
     while (isDispatchDue || !next.isEmpty()) {
       handle(new SchedulerEvent.DeadlineReached());
     }
   }
 
-  private void noticeStall() {
-    stalls.check(clock.instant()).map(SchedulerEvent.StoodStill::new).ifPresent(next::add);
+  private void checkForStall() {
+    stalls.check(clock.instant()).map(SchedulerEvent.ProcessStalled::new).ifPresent(next::add);
   }
 
   @Override
@@ -417,11 +430,12 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
 
   @Override
   public boolean takesOver() {
-    // Nobody else can end the jobs of a temporary store.
+    // Keep claiming jobs from a temporary store while draining, because no other requester can
+    // finish them.
     return config.queue().maxActive() > 0 && !(isDraining && config.durable());
   }
 
-  /** Leaves waiting jobs and those of dead requesters to others. A further call has no effect. */
+  /** Stops claiming waiting jobs and taking over from dead requesters. Idempotent. */
   void drain() {
     if (!isDraining) {
       isDraining = true;
@@ -429,19 +443,22 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
     }
   }
 
-  /** Refuses new jobs from now on if they would be lost with this process. For any thread. */
+  /**
+   * Starts refusing new jobs if the store is not durable, because they would be lost on exit. May
+   * be called from any thread.
+   */
   void prepareToStop() {
     refusesJobs = !config.durable();
   }
 
   @Override
-  public void report(SchedulerEvent news) {
-    post(news);
+  public void report(SchedulerEvent event) {
+    post(event);
   }
 
   @Override
   public void lost() {
-    LOG.warn("the lease of this peer has expired, and other requesters may continue its jobs");
+    LOG.warn("This peer's lease has expired; other requesters may take over its jobs");
     post(new SchedulerEvent.OwnershipLost());
   }
 
@@ -450,7 +467,10 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
     post(new SchedulerEvent.OwnershipRegained());
   }
 
-  /** Carries out effects in their order. Neighbouring entries of one job become one write. */
+  /**
+   * Executes effects in order. Consecutive history entries for the same job are merged into one
+   * write.
+   */
   private void carryOut(List<SchedulerEffect> effects) {
     List<SchedulerEffect.Write> writes = new ArrayList<>();
     for (SchedulerEffect effect : effects) {
@@ -471,7 +491,7 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
     }
   }
 
-  /** Carries out one effect. An exception fails at most the job that the effect belongs to. */
+  /** Executes one effect. An exception fails at most the job that the effect belongs to. */
   private void carryOut(SchedulerEffect effect) {
     try {
       perform(effect);
@@ -480,8 +500,8 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
         String name = effect.getClass().getSimpleName();
         next.add(new SchedulerEvent.EffectFailed(failed.attempt().job(), name, defect));
       } else {
-        LOG.error("an effect of the scheduler failed: {}", effect, defect);
-        listeners.invariantBroken("an effect of the scheduler failed: " + defect);
+        LOG.error("A scheduler effect failed: {}", effect, defect);
+        listeners.invariantBroken("a scheduler effect failed: " + defect);
       }
     }
   }
@@ -504,9 +524,9 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
       case SchedulerEffect.Resumed it ->
           listeners.notifyEach(each -> each.jobResumed(it.history()));
       case SchedulerEffect.Faulted it when DamagedDataException.isCauseOf(it.fault()) ->
-          LOG.error("job {} ends, because its stored data is damaged", it.job());
+          LOG.error("Job {} failed because its stored data is damaged", it.job());
       case SchedulerEffect.Faulted(JobId job, String on, RuntimeException defect) -> {
-        LOG.error("job {} ends, because a defect was found on {}", job, on, defect);
+        LOG.error("Job {} failed because of an internal error while handling {}", job, on, defect);
         listeners.invariantBroken("job " + job + " failed: " + defect);
       }
       case SchedulerEffect.ReadHistories request -> read(request, () -> histories(request));
@@ -520,7 +540,8 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
       return;
     }
     Pending client = submissions.remove(entry.job());
-    // Only an award can follow a submission directly.
+    // The only entry that can directly follow a submission is an award, so a second write must be
+    // one.
     Optional<SchedulerEffect.Write> award = writes.stream().skip(1).findFirst();
     var written =
         writer.admit(
@@ -543,7 +564,7 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
     listeners.notifyEach(each -> each.jobEvent(event));
   }
 
-  /** Reads from the store on a separate thread, which may wait. */
+  /** Reads from the store on a separate thread, because the read may block. */
   private void read(SchedulerEffect request, Supplier<SchedulerEvent> reading) {
     Thread.ofVirtual()
         .name("grapevine-store-reader")
@@ -553,7 +574,7 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
               try {
                 answer = reading.get();
               } catch (RuntimeException | VirtualMachineError failure) {
-                LOG.debug("the store cannot be read; the scheduler asks again", failure);
+                LOG.debug("Could not read from the store; the scheduler will retry", failure);
               }
               post(answer);
             });
@@ -569,8 +590,9 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
       found.put(history.getFirst().job(), history);
     }
     for (JobId job : jobs) {
-      List<JobEvent> history = found.containsKey(job) ? List.of() : historyIfSound(job);
-      // An unfinished job that the store does not list for this requester belongs to another one.
+      List<JobEvent> history = found.containsKey(job) ? List.of() : historyIfIntact(job);
+      // Include only finished jobs. If the store did not list an unfinished job above, another
+      // requester owns it.
       if (!history.isEmpty() && history.getLast() instanceof JobEvent.Concluded) {
         found.put(job, history);
       }
@@ -582,7 +604,7 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
    * Returns a job's history, or an empty list if it is damaged, so that it does not hold up other
    * jobs.
    */
-  private List<JobEvent> historyIfSound(JobId job) {
+  private List<JobEvent> historyIfIntact(JobId job) {
     try {
       return store.history(job);
     } catch (RuntimeException failure) {

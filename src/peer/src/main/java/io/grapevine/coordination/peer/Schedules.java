@@ -34,14 +34,14 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * The schedules of a store, and the task that makes a job at each tick.
+ * Manages cron schedules, and runs the background task that creates a job at each tick.
  *
- * <p>A tick is one transaction, which moves the schedule's next time on only if no other requester
- * has, and stores the job. So a tick makes one job at most, with any number of requesters and
- * across any crash. The next time is computed from the present, so the ticks that were missed while
- * all requesters were off make one job together. If the clock is set back, the schedule waits for
- * the time that it has planned, unless the step is so large that the clock must have been wrong
- * before. Safe for use by many threads.
+ * <p>Each tick is a single transaction that advances the schedule's next run time, unless another
+ * requester already has, and stores the job. A tick therefore creates at most one job, regardless
+ * of the number of requesters or of crashes. The next run time is computed from the current time,
+ * so all ticks missed while every requester was down produce a single job. If the clock is set
+ * back, the schedule keeps its planned time, unless the jump is so large that the clock must have
+ * been wrong before. Thread-safe.
  */
 public final class Schedules implements ScheduleService, AutoCloseable {
 
@@ -51,7 +51,7 @@ public final class Schedules implements ScheduleService, AutoCloseable {
   private static final int MAX_COUNT = 10_000;
 
   /**
-   * The longest sleep. It is short because the wall clock may jump, and other requesters may add
+   * Maximum sleep time. It is short because the wall clock may jump, and other requesters may add
    * schedules.
    */
   private static final Duration MAX_SLEEP = Duration.ofSeconds(1);
@@ -63,14 +63,15 @@ public final class Schedules implements ScheduleService, AutoCloseable {
    */
   private static final Duration CORRECTION = Duration.ofHours(3);
 
-  /** The ticks of a damaged schedule are unknown, so it is reported at this interval. */
+  /** Interval for reporting a corrupt schedule, whose cron expression cannot be read. */
   private static final Duration DAMAGED_INTERVAL = Duration.ofMinutes(1);
 
-  /** Of the ticks that were missed in one outage, so many are counted. */
+  /** Maximum number of missed ticks to count per outage. */
   private static final int MAX_MISSED = 1_000;
 
   private static final String MISSED =
-      "No requester was there in time, so one job stood in for several turns.";
+      "No requester was running at the scheduled times, so the missed ticks were combined into one"
+          + " job.";
 
   private final ScheduleStore store;
   private final PeerCoordination peer;
@@ -79,14 +80,14 @@ public final class Schedules implements ScheduleService, AutoCloseable {
   private volatile ScheduleGuard guard = ScheduleGuard.NONE;
   private volatile boolean firesAnnotated = true;
 
-  /** Creates the service. It makes no jobs before {@link #start}. */
+  /** Creates the service. No jobs are created until {@link #start} is called. */
   public Schedules(ScheduleStore store, PeerCoordination peer, InstantSource wallClock) {
     this.store = store;
     this.peer = peer;
     this.wallClock = wallClock;
   }
 
-  /** Begins to make jobs, first for the ticks that were missed. */
+  /** Starts creating jobs, beginning with any missed ticks. */
   public void start(ScheduleGuard keys) {
     guard = keys;
     task.start();
@@ -121,7 +122,9 @@ public final class Schedules implements ScheduleService, AutoCloseable {
     store.put(id, origin, cron, template, wallClock.instant(), isPaused);
     task.wake();
     return new Stored(
-        store.find(id).orElseThrow(() -> new StoreAccessException("it has just been deleted")),
+        store
+            .find(id)
+            .orElseThrow(() -> new StoreAccessException("the schedule was deleted concurrently")),
         isNew);
   }
 
@@ -140,7 +143,7 @@ public final class Schedules implements ScheduleService, AutoCloseable {
   @Override
   public Optional<String> obstacle(Schedule schedule) {
     if (schedule.definition() == null) {
-      return Optional.of("The schedule is damaged in the store. Put it again, or delete it.");
+      return Optional.of("The schedule is damaged in the store. Replace it or delete it.");
     }
     return schedule.origin() == Schedule.Origin.KEY
         ? guard.objection(schedule.definition().job())
@@ -186,7 +189,9 @@ public final class Schedules implements ScheduleService, AutoCloseable {
     }
     if (options.labels().size() >= Labels.MAX_COUNT
         && !options.labels().containsKey(Schedule.LABEL)) {
-      return outOfRange("labels", "must leave room for the label " + Schedule.LABEL);
+      return outOfRange(
+          "labels",
+          "must have fewer entries, because the schedule adds the label " + Schedule.LABEL);
     }
     return Optional.empty();
   }
@@ -196,7 +201,7 @@ public final class Schedules implements ScheduleService, AutoCloseable {
         ? Optional.empty()
         : Optional.of(
             new Submission.OverQuota(
-                "A client can have %s schedules, and a store %s. Delete one first."
+                "The limit is %s schedules per client and %s in total. Delete a schedule first."
                     .formatted(MAX_PER_CLIENT, MAX_COUNT),
                 Duration.ofMinutes(1)));
   }
@@ -219,7 +224,8 @@ public final class Schedules implements ScheduleService, AutoCloseable {
   /** Creates the jobs that are due, and returns how long to sleep. */
   Duration tick() {
     Instant now = wallClock.instant();
-    // Read the flag before the query, or a schedule that is deleted in between could fire.
+    // Read the flag before querying the store. Otherwise a schedule that is deleted after the
+    // query, but before the flag is set, could still fire.
     boolean firesAll = firesAnnotated;
     store.due(now, now.plus(CORRECTION)).stream()
         .filter(it -> firesAll || it.origin() != Schedule.Origin.ANNOTATION)
@@ -249,15 +255,16 @@ public final class Schedules implements ScheduleService, AutoCloseable {
     } else if (due > 0
         && schedule.lastJob() != null
         && schedule.lastStatus() == JobStatus.SCHEDULED) {
-      // Its backoff before a retry may be far longer than the time between two ticks.
+      // The tick was skipped because the previous job is still waiting. Run that job now, because
+      // its retry backoff may be far longer than the interval between ticks.
       peer.runNow(schedule.lastJob());
     }
     if (skips != null) {
-      boolean isNews =
+      boolean isNewReason =
           schedule.skips() == null || !schedule.skips().reason().equals(skips.reason());
-      LOG.atLevel(isNews ? Level.WARN : Level.DEBUG)
+      LOG.atLevel(isNewReason ? Level.WARN : Level.DEBUG)
           .log(
-              "The schedule {} of {} has skipped a turn. {}",
+              "The schedule {} of {} skipped a tick. {}",
               schedule.id().name(),
               schedule.id().client(),
               skips.reason());

@@ -9,31 +9,41 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures the time in which this process could not have heard its workers, so that their silence
- * is not held against them. The idea is the local health awareness of Lifeguard (Dadgar, Phillips
- * and Currey, 2018).
+ * Measures the time during which this process could not receive messages from its workers, so that
+ * they are not blamed for the silence. This follows the local health awareness of Lifeguard
+ * (Dadgar, Phillips and Currey, 2018).
  *
- * <p>A process is deaf while it is frozen, which shows as a gap between two iterations of the event
- * loop. It is also deaf while it lacks processor time, because each message passes several virtual
- * threads, and those wait in one run queue with all requests of clients. The loop has a platform
- * thread, so its timers would still fire. Jobs would then fail over from healthy workers, and their
- * new streams would make the run queue longer still.
+ * <p>A process receives nothing while it is frozen, which shows up as a gap between two iterations
+ * of the event loop. Messages are also delayed under CPU starvation, because each one passes
+ * through several virtual threads, which share a run queue with all client requests. The loop runs
+ * on a platform thread, so its timers would still fire. Jobs would then fail over from healthy
+ * workers, and their new streams would lengthen the run queue further.
  *
- * <p>So a probe waits in the same run queue, and whatever it needs beyond 100 ms is a stall. For
- * example, if each probe takes a second, leases run at a tenth of their speed. A worker that has
- * really died is then noticed late, but it is noticed. Confined to the loop thread.
+ * <p>To detect this, a probe is sent through the same run queue, and any latency beyond 100 ms
+ * counts as stall time. For example, if each probe takes a second, leases elapse at a tenth of
+ * their normal speed. A worker that has really died is still detected, only later. Confined to the
+ * loop thread.
  */
 final class StallDetector {
-  /** The loop runs at least once a second, so a longer gap shows that this process stood still. */
+  /**
+   * The loop runs at least once a second, so a gap longer than this means that the process was
+   * frozen.
+   */
   private static final Duration MAX_GAP = Duration.ofSeconds(2);
 
-  /** The time that a probe may take, which is also the least time between two probes. */
+  /** Probe latency that does not count as a stall. Also the minimum interval between probes. */
   private static final Duration MAX_LAG = Duration.ofMillis(100);
 
-  /** A probe that is this late may have been lost for lack of memory, so another one starts. */
+  /**
+   * Time after which a probe is presumed lost, for example to an out-of-memory error, and a new one
+   * is sent.
+   */
   private static final Duration LOST_AFTER = Duration.ofSeconds(30);
 
-  /** Shorter stalls are added up, because the scheduler visits every active job for a report. */
+  /**
+   * Minimum stall time to report. Shorter stalls are accumulated, because each report makes the
+   * scheduler visit every active job.
+   */
   private static final Duration MIN_REPORT = Duration.ofMillis(500);
 
   private final Executor probes;
@@ -44,8 +54,7 @@ final class StallDetector {
   private Duration stalled = Duration.ZERO;
 
   /**
-   * @param probes an executor that runs a task on the loop thread, after a detour through a virtual
-   *     thread
+   * @param probes an executor that posts a task to the loop thread from a new virtual thread
    */
   StallDetector(Executor probes) {
     this.probes = probes;

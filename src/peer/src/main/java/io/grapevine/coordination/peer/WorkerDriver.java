@@ -51,14 +51,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the worker of this peer on the loop thread, and carries out its effects. If the worker
- * throws, a new one replaces it. The requesters of its attempts get a failure and use other
- * workers.
+ * Runs this peer's worker on the loop thread, and executes its effects. If the worker throws, it is
+ * replaced with a new instance. Its running attempts are then reported as failed, so that their
+ * requesters can use other workers.
  */
 final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
   private static final Logger LOG = LoggerFactory.getLogger(WorkerDriver.class);
 
-  /** Longest wait for the disk at the start. */
+  /** Maximum time to wait for stored results to load at startup. */
   private static final Duration RECALL_LIMIT = Duration.ofSeconds(10);
 
   /** The number of past jobs from which the run time of a work type is estimated. */
@@ -76,15 +76,15 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
   private final RandomGenerator random;
   private final Map<Assignment, WorkType> runs = new HashMap<>();
 
-  /** The limit on slots that each handler named when it was last asked. */
+  /** The slot limit that each handler last reported. */
   private final Map<WorkType, Integer> slotLimits = new HashMap<>();
 
   private final Predicate<WorkType> isNominal;
   private Worker worker;
   private boolean draining;
 
-  /** The room on the disk that the worker knows of. */
-  private long room = Long.MAX_VALUE;
+  /** The available disk space, in bytes, that was last reported to the worker. */
+  private long availableDiskSpace = Long.MAX_VALUE;
 
   private volatile Load latestLoad;
 
@@ -105,20 +105,22 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
   }
 
   /**
-   * Reads the results that an earlier process left on disk. It blocks, because until they are
-   * loaded the worker would tell their requesters that it does not know them.
+   * Loads the results that an earlier process left on disk. This blocks, because until they are
+   * loaded the worker would report those attempts to their requesters as unknown.
    */
   void recoverResults() {
     try {
       readStoredResults().get(RECALL_LIMIT.toNanos(), TimeUnit.NANOSECONDS);
     } catch (ExecutionException | TimeoutException fault) {
-      LOG.warn("peer {} cannot read the results on its disk", self, fault);
+      LOG.warn("Peer {} could not read its stored results", self, fault);
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
     }
   }
 
-  /** Reads the run times of earlier jobs, so that bids have an expected time from the start. */
+  /**
+   * Loads the run times of earlier jobs, so that bids include a time estimate right after startup.
+   */
   void recoverRunTimes(OutcomeLedger ledger) {
     Thread.ofVirtual()
         .name("grapevine-run-times")
@@ -128,10 +130,11 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
                     .concurrency()
                     .keySet()
                     .forEach(
-                        type -> post(new WorkerEvent.RunTimesFound(type, took(type, ledger)))));
+                        type ->
+                            post(new WorkerEvent.RunTimesFound(type, runTimesOf(type, ledger)))));
   }
 
-  private List<Duration> took(WorkType type, OutcomeLedger ledger) {
+  private List<Duration> runTimesOf(WorkType type, OutcomeLedger ledger) {
     OutcomeQuery latest =
         new OutcomeQuery(Long.MAX_VALUE, RUN_TIMES, JobStatus.SUCCEEDED, null, self, type, null);
     return ledger.page(latest).outcomes().reversed().stream()
@@ -147,8 +150,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
         .thenAccept(
             found -> {
               if (!found.isEmpty()) {
-                LOG.info(
-                    "peer {} keeps {} results that are not acknowledged yet", self, found.size());
+                LOG.info("Peer {} recovered {} unacknowledged results", self, found.size());
                 postToAttempts(
                     new WorkerEvent.ResultsFound(
                         found.stream().map(it -> it.shifted(clock.offset().negated())).toList()));
@@ -156,8 +158,8 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
             });
   }
 
-  /** An offer arrived for a work type of this peer. */
-  void hear(Offer offer) {
+  /** Handles an offer for one of this peer's work types. */
+  void onOffer(Offer offer) {
     LoadProbe.Sample sample = probe.sample();
     Readiness readiness =
         runner.readiness(offer.type(), new Requirements(offer.requirements(), List.of()));
@@ -177,9 +179,10 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
       if (event instanceof WorkerEvent.AwardReceived award) {
         withdrawIfUnable(award.type());
       }
-      if (runner.room() != room) {
-        room = runner.room();
-        carryOut(worker.handle(new WorkerEvent.RoomMeasured(room), clock.instant()));
+      if (runner.availableDiskSpace() != availableDiskSpace) {
+        availableDiskSpace = runner.availableDiskSpace();
+        carryOut(
+            worker.handle(new WorkerEvent.DiskSpaceMeasured(availableDiskSpace), clock.instant()));
       }
       carryOut(worker.handle(event, clock.instant()));
     } catch (RuntimeException fault) {
@@ -189,9 +192,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
     latestLoad = worker.load(sample.cpu(), sample.memory(), isNominal);
   }
 
-  /**
-   * Withdraws the bids of a type whose handler is unable to work, or has fewer slots than before.
-   */
+  /** Withdraws the bids for a work type if its handler is faulty or has fewer slots than before. */
   private void withdrawIfUnable(WorkType type) {
     if (!config.concurrency().containsKey(type)) {
       return;
@@ -204,12 +205,12 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
     }
   }
 
-  /** Whether there is no run, and no result that a requester may still fetch. */
+  /** Whether no job is running and no result is waiting to be fetched by a requester. */
   boolean isIdle() {
     return worker.isIdle();
   }
 
-  /** Whether the peer drains and no run is left. */
+  /** Whether the peer is draining and no job is still running. */
   boolean isDrained() {
     return draining && worker.isDrained();
   }
@@ -244,7 +245,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
     network.log(assignment, text);
   }
 
-  /** Posts with the priority of awards, so that no later award overtakes the event. */
+  /** Posts an event at the same priority as awards, so that a later award cannot overtake it. */
   private void postToAttempts(WorkerEvent event) {
     if (!loop.post(EventPriority.ATTEMPTS, () -> handle(event))) {
       listeners.eventDropped(Dropped.ATTEMPT);
@@ -266,7 +267,8 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
         EventPriority.COMMANDS,
         () -> {
           WorkType type = runs.remove(assignment);
-          // Otherwise the slot would pass from job to job of a backlog, although each one fails.
+          // Recheck readiness first. Otherwise a broken handler's slot would be reused for job
+          // after job, failing the whole backlog.
           if (type != null) {
             withdrawIfUnable(type);
           }
@@ -316,13 +318,13 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
     if (fault == null) {
       post(new WorkerEvent.ResultStored(assignment));
     } else {
-      LOG.warn("the result of {} is not on the disk yet: {}", assignment, fault.toString());
+      LOG.warn("Could not write the result of {} to disk yet: {}", assignment, fault.toString());
       post(new WorkerEvent.ResultNotStored(assignment));
     }
   }
 
   private static Optional<Content> unreadable(Assignment assignment, Throwable fault) {
-    LOG.warn("the result of {} cannot be read", assignment, fault);
+    LOG.warn("Could not read the result of {}", assignment, fault);
     return Optional.empty();
   }
 
@@ -339,7 +341,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
   private void start(WorkerEffect.StartRun start) {
     runs.put(start.assignment(), start.type());
     RunningCode.version(config.attributes()).ifPresent(it -> network.runs(start.assignment(), it));
-    LOG.debug("attempt {} of type {} runs here", start.assignment(), start.type());
+    LOG.debug("Starting attempt {} of type {}", start.assignment(), start.type());
     try {
       runner.start(start, this);
     } catch (RuntimeException refused) {
@@ -354,10 +356,14 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
   }
 
   private void replaceWorker(WorkerEvent event, RuntimeException fault) {
-    LOG.error("the worker failed on {}; its {} runs are stopped", event, runs.size(), fault);
+    LOG.error(
+        "The worker failed while handling {}; stopping its {} running attempts",
+        event,
+        runs.size(),
+        fault);
     listeners.invariantBroken("the worker failed: " + fault);
     worker = new Worker(self, config, random);
-    room = Long.MAX_VALUE;
+    availableDiskSpace = Long.MAX_VALUE;
     List<Assignment> orphans = List.copyOf(runs.keySet());
     for (Assignment orphan : orphans) {
       stop(orphan);
@@ -369,9 +375,9 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
     var _ =
         readStoredResults()
             .whenComplete(
-                (told, unreadable) -> {
+                (_, unreadable) -> {
                   if (unreadable != null) {
-                    LOG.warn("the results on the disk of {} cannot be read", self, unreadable);
+                    LOG.warn("Peer {} could not read its stored results", self, unreadable);
                   }
                 });
   }
@@ -379,6 +385,6 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
   private static Failure internalFailure() {
     return Failure.transientFailure(
         FailureCode.INTERNAL,
-        "The worker failed because of a defect of Grapevine. Its log has the cause.");
+        "The worker failed because of a bug in Grapevine. See the worker's log for the cause.");
   }
 }

@@ -1,8 +1,8 @@
 /**
- * Runs one peer. {@link io.grapevine.coordination.peer.PeerCoordination} is the peer, and {@link
- * io.grapevine.coordination.peer.PeerComponents} has its parts. {@link
+ * Runs a peer. {@link io.grapevine.coordination.peer.PeerCoordination} is the entry point, and
+ * {@link io.grapevine.coordination.peer.PeerComponents} holds its dependencies. {@link
  * io.grapevine.coordination.peer.SchedulerDriver} runs the scheduler, and {@link
- * io.grapevine.coordination.peer.WorkerDriver} the worker.
+ * io.grapevine.coordination.peer.WorkerDriver} runs the worker.
  */
 @NullMarked
 package io.grapevine.coordination.peer;

@@ -10,13 +10,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Port: the queue of each work type, as operators see and steer it. The rules are in the store, so
- * they hold for all its requesters and survive restarts. Safe for use by many threads. Each method
- * waits for the store, and throws a {@code StoreAccessException} if that does not work.
+ * Lets operators inspect and control the queue of each work type. Queue settings are persisted in
+ * the store, so they apply to all of its requesters and survive restarts. Thread-safe. Each method
+ * blocks on the store, and throws a {@code StoreAccessException} if it is unavailable.
  */
 public interface Queues {
   /**
-   * Allows at most so many starts in any period of this length. Each attempt counts.
+   * A rate limit that allows at most {@code jobs} starts in any period of length {@code per}. Each
+   * attempt counts as a start.
    *
    * @param jobs the number of starts per period, 1 to {@value #MAX_JOBS}
    * @param per the length of the period, from {@link #MIN_PER} to {@link #MAX_PER}
@@ -37,7 +38,7 @@ public interface Queues {
     }
   }
 
-  /** The options for the jobs of a type that have none of their own. Each may be absent. */
+  /** Default options for jobs of a type that do not set their own. Each may be null. */
   record Defaults(
       @Nullable Duration attemptTimeout,
       @Nullable Integer maxAttempts,
@@ -46,7 +47,7 @@ public interface Queues {
   }
 
   /**
-   * The jobs and the rules of one type. A batch counts as one job.
+   * The job counts and settings of one queue. A batch counts as one job.
    *
    * @param waiting the jobs that are due and have no worker
    * @param longestWait the longest wait among the waiting jobs, or null if there are none
@@ -72,20 +73,20 @@ public interface Queues {
   Map<WorkType, State> all();
 
   /**
-   * The number of kept jobs of one type that have succeeded, or have died, in the period with this
-   * index.
+   * The number of retained jobs of one type that finished in the period with the given index,
+   * counted separately for successful and dead jobs.
    */
   record Ends(WorkType type, long period, boolean areSuccesses, long jobs) {}
 
   /**
-   * Counts the jobs that have ended since a time, in periods of this length. It reads an index of
-   * all finished jobs.
+   * Counts the jobs that have finished since {@code start}, grouped into periods of the given
+   * length. This scans an index of all finished jobs.
    */
   List<Ends> endsSince(Instant start, Duration period);
 
   /**
-   * Begins or ends a pause. A paused queue accepts jobs and starts none, and its running jobs go
-   * on. Its waiting jobs do not expire, and their timeouts count anew from the end of the pause.
+   * Pauses or resumes a queue. A paused queue accepts jobs but starts none, and running jobs
+   * continue. Waiting jobs do not expire, and their timeouts restart when the queue is resumed.
    */
   void setPaused(WorkType type, boolean isPaused);
 
@@ -100,23 +101,22 @@ public interface Queues {
   void setReward(WorkType type, long reward);
 
   /**
-   * Sets the defaults for the jobs that are submitted from now on, at other requesters within a
+   * Sets the defaults for jobs submitted from now on. Other requesters apply the change within a
    * second.
    */
   void setDefaults(WorkType type, Defaults defaults);
 
   /**
-   * What one payee has earned with the jobs of this store that ended in one month.
+   * One payee's earnings from this store's jobs that finished in a given month.
    *
-   * @param month the month in UTC, such as {@code 2030-01}; empty for the time before months were
-   *     kept
-   * @param jobs the number of rewarded jobs; null if a part of the sum is from before they were
-   *     counted
+   * @param month the month in UTC, such as {@code 2030-01}, or empty for earnings that predate
+   *     monthly accounting
+   * @param jobs the number of rewarded jobs, or null if part of the reward predates job counting
    */
   record Earnings(String month, Payee payee, long reward, @Nullable Long jobs) {}
 
   /**
-   * Lists the earnings in the order of their months and payees.
+   * Lists the earnings, sorted by month and payee.
    *
    * @param month the only month to list, or null for all
    */

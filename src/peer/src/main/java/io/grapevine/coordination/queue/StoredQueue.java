@@ -10,37 +10,37 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Port: what clients, quotas and meters read of the queue in the store. The counts are those of all
- * requesters on the store, and may be some seconds old. Safe for use by many threads.
+ * A read-only view of the queue in the store, for clients, quotas and metrics. Counts cover all
+ * requesters on the store, and may be a few seconds stale. Thread-safe.
  */
 public interface StoredQueue {
 
-  /** So many idempotency keys of one client are kept for a whole day. */
+  /** Maximum number of idempotency keys per client that are retained for a full day. */
   long MAX_KEYS = 5_000_000;
 
-  /** What keeps a job in the store, in the order in which a job passes through these reasons. */
+  /** The reasons why a job waits in the store, in the order in which a job passes through them. */
   enum Reason {
-    /** A job that it names in {@code after} has not succeeded yet. */
+    /** A job listed in its {@code after} option has not succeeded yet. */
     PREDECESSOR,
-    /** Its {@code runAt} has not come, or the pause after a failed attempt is not over. */
+    /** The job's {@code runAt} time has not been reached, or its retry backoff has not elapsed. */
     TIME,
     /** Other jobs currently hold its concurrency key. */
     KEY,
-    /** It is due, and no requester has had a slot for it yet. */
+    /** The job is due, but no requester has had a slot for it yet. */
     WORKER,
-    /** It is a parent whose children have not all ended. */
+    /** The job is a parent with unfinished children. */
     CHILDREN
   }
 
   /**
-   * Why a job waits in the store.
+   * Why a job is waiting in the store.
    *
-   * @param dueAt when a job that waits for its time is due
+   * @param dueAt the time at which the job becomes due, if the reason is {@code TIME}
    * @param predecessors the predecessors that are still unfinished
    */
   record Wait(Reason reason, long lane, Instant dueAt, List<JobId> predecessors) {}
 
-  /** A number of jobs, and the bytes of their payloads without the files. */
+  /** A number of jobs and the total size of their payloads in bytes, excluding files. */
   record Size(long jobs, long bytes) {
     public static final Size ZERO = new Size(0, 0);
 
@@ -65,11 +65,12 @@ public interface StoredQueue {
   }
 
   /**
-   * Why a job waits in the store; empty if a requester has it, or it is over. Waits for the store.
+   * Returns why a job is waiting in the store, or empty if it is claimed or finished. Blocks on the
+   * store.
    */
   Optional<Wait> waitOf(JobId job);
 
-  /** The unfinished jobs. */
+  /** The number and size of all unfinished jobs. */
   Size size();
 
   /** One client's part of {@link #size}. */
@@ -78,12 +79,15 @@ public interface StoredQueue {
   /** The number of jobs that are not due yet. */
   long scheduled();
 
-  /** The jobs that wait for a worker, by their type. */
+  /** The jobs that are waiting for a worker, by work type. */
   Map<WorkType, Due> due();
 
-  /** The number of a client's idempotency keys, as it was up to a minute ago. */
+  /** The number of idempotency keys stored for a client. May be up to a minute stale. */
   long keys(String client);
 
-  /** How many dead jobs this peer has deleted before their time, because there were too many. */
+  /**
+   * The number of dead jobs that this peer has deleted before their retention period ended, because
+   * there were too many.
+   */
   long deadJobsDeletedEarly();
 }

@@ -1,4 +1,4 @@
-/** The ports through which operators and quotas read and control the queues in the store. */
+/** The interfaces for inspecting and controlling the queues in the store. */
 @NullMarked
 package io.grapevine.coordination.queue;
 

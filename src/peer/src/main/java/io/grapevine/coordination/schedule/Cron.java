@@ -16,12 +16,13 @@ import java.util.regex.Pattern;
 import org.springframework.scheduling.support.CronExpression;
 
 /**
- * A cron expression in a time zone. It has the five fields of Unix, or six with the seconds first,
- * and the syntax of Spring's {@link CronExpression}.
+ * A cron expression in a time zone. It has the five standard Unix fields, or six with a leading
+ * seconds field, and uses the syntax of Spring's {@link CronExpression}.
  *
- * <p>Daylight saving time is handled as in Vixie cron. An expression with fixed hours ticks once on
- * each day: a time that does not exist ticks an hour later, and one that exists twice ticks the
- * first time. An expression for every hour follows real time, without a gap.
+ * <p>Daylight saving time is handled as in Vixie cron. An expression with fixed hours still fires
+ * exactly once on the day of a change: a skipped local time fires an hour later, and a repeated
+ * local time fires on its first occurrence. An expression that matches every hour follows elapsed
+ * time, without a gap.
  */
 public final class Cron {
   private static final int MAX_LENGTH = 200;
@@ -37,7 +38,7 @@ public final class Cron {
   private final boolean isHourly;
 
   /**
-   * @throws IllegalArgumentException if the expression is malformed, or names no date that exists
+   * @throws IllegalArgumentException if the expression is malformed or matches no real date
    */
   public Cron(String expression, ZoneId zone) {
     List<String> fields = new ArrayList<>(List.of(expression.strip().split("\\s+", -1)));
@@ -51,15 +52,18 @@ public final class Cron {
     this.expression = expression;
     this.zone = zone;
     this.parsed = CronExpression.parse(String.join(" ", fields));
-    requireFittingSteps(fields);
+    requireStepsInRange(fields);
     this.isHourly = fields.size() == 6 ? fields.get(2).equals("*") : fields.contains("@hourly");
     if (parsed.next(LocalDate.EPOCH.atStartOfDay()) == null) {
       throw new IllegalArgumentException("no such date exists");
     }
   }
 
-  /** A step begins anew with each larger unit, so one of 90 minutes would tick every hour. */
-  private static void requireFittingSteps(List<String> fields) {
+  /**
+   * Rejects a step that exceeds its field's range. For example, minute steps restart at each full
+   * hour, so a step of 90 minutes would fire every hour.
+   */
+  private static void requireStepsInRange(List<String> fields) {
     for (int field = 0; field < fields.size(); field++) {
       Matcher step = STEP.matcher(fields.get(field));
       while (step.find()) {
@@ -95,8 +99,8 @@ public final class Cron {
   }
 
   /**
-   * Searches each stretch with a fixed offset on its own. Given the zone, Spring can go back in
-   * time where an offset does not change at a full hour.
+   * Searches each period with a constant UTC offset separately. When given a time zone, Spring can
+   * return an earlier time if the offset does not change on a full hour.
    */
   private Instant nextInRealTime(Instant after) {
     ZoneRules rules = zone.getRules();

@@ -8,14 +8,14 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a job at each tick of a cron expression.
+ * A schedule that creates a job at each tick of a cron expression.
  *
  * @param definition the cron expression and the job, or null if they are damaged in the store
- * @param nextRunAt the next tick; in the past if no requester was on at that time, or during a
- *     pause
+ * @param nextRunAt the time of the next tick. It may be in the past if no requester was running at
+ *     that time, or while the schedule is paused
  * @param plannedAt when the schedule was last stored or advanced to its next tick
- * @param lastJob the latest job that it has made; absent before the first
- * @param lastStatus the status of the last job, also after the job was deleted
+ * @param lastJob the most recently created job, or null if there is none yet
+ * @param lastStatus the status of the last job, retained even after the job is deleted
  * @param skips the skipped ticks, or null if there are none
  */
 public record Schedule(
@@ -29,37 +29,45 @@ public record Schedule(
     @Nullable JobStatus lastStatus,
     @Nullable Skips skips) {
   /**
-   * Each client has its own names.
+   * Identifies a schedule. Names are unique per client.
    *
    * @param name a name of 1 to 63 letters, digits and {@code . _ -}
    */
   public record Id(String name, String client) {}
 
   /**
-   * When the schedule ticks, and what it then does.
+   * A schedule's cron expression and job template.
    *
-   * @param job what each tick submits, with an id of its own
+   * @param job the template for the submitted jobs, each of which gets a new id
    */
   public record Definition(Cron cron, JobSpec job) {}
 
-  /** How a schedule came about, which decides when it ends by itself. */
+  /** How a schedule was created, which determines when it stops automatically. */
   public enum Origin {
-    /** A client with an API key has put it. It stops while that key may not submit its job. */
+    /**
+     * Created by a client with an API key. It creates no jobs while that key is not allowed to
+     * submit them.
+     */
     KEY,
-    /** A method of an application declares it. It is deleted when no running instance does. */
+    /**
+     * Declared by an annotated method. It is deleted when no running instance of the application
+     * declares it.
+     */
     ANNOTATION,
-    /** Any other client has put it. */
+    /** Created by any other client. */
     CLIENT
   }
 
   /**
-   * The ticks that have made no job.
+   * The ticks that were skipped without creating a job.
    *
    * @param reason the reason for the latest skip, as a sentence
    */
   public record Skips(long count, Instant latestAt, String reason) {}
 
-  /** The label that names the schedule in each of its jobs. No client can set it. */
+  /**
+   * The job label that holds the name of the schedule that created the job. Clients cannot set it.
+   */
   public static final String LABEL = "schedule";
 
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}");

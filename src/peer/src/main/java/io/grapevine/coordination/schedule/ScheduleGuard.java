@@ -3,12 +3,15 @@ package io.grapevine.coordination.schedule;
 import io.grapevine.job.JobSpec;
 import java.util.Optional;
 
-/** Port: decides at each tick whether the client of a schedule may still submit its job. */
+/** Checks at each tick whether a schedule's client may still submit its job. */
 @FunctionalInterface
 public interface ScheduleGuard {
-  /** For a peer without API keys. */
+  /** Allows every job. Used by peers without API keys. */
   ScheduleGuard NONE = _ -> Optional.empty();
 
-  /** A sentence that says why the key of this job's client may not submit it; empty if it may. */
+  /**
+   * Returns a sentence that explains why the client's API key may not submit the job, or empty if
+   * it may.
+   */
   Optional<String> objection(JobSpec job);
 }

@@ -8,39 +8,45 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What clients can do with schedules. Safe for use by many threads. Each method waits for the
- * store, and throws a {@code StoreAccessException} if that does not work.
+ * Client operations on schedules. Thread-safe. Each method blocks on the store, and throws a {@code
+ * StoreAccessException} if it is unavailable.
  */
 public interface ScheduleService {
-  /** The answer to {@link #put}. */
+  /** The result of {@link #put}. */
   sealed interface PutResult {}
 
-  /** The schedule is durable. */
+  /** The schedule was stored durably. */
   record Stored(Schedule schedule, boolean isNew) implements PutResult {}
 
-  /** The peer would not accept the job, or has too many schedules. */
+  /**
+   * The schedule was refused, because its job is not acceptable or there are too many schedules.
+   */
   record Refused(Submission reason) implements PutResult {}
 
   /**
-   * Adds or replaces a schedule of the job's client. If the job differs from the previous one, and
-   * that has not started, it is cancelled.
+   * Adds or replaces a schedule for the job's client. If the job definition has changed, the
+   * schedule's previous job is cancelled unless it has already started.
    *
-   * @param name a name for which {@link Schedule#isName} holds
+   * @param name a name that {@link Schedule#isName} accepts
    * @param isPaused whether the schedule is paused, or null to leave that unchanged
    */
   PutResult put(
       String name, Cron cron, JobRequest job, Schedule.Origin origin, @Nullable Boolean isPaused);
 
   /**
-   * Begins or ends a pause. The ticks of a pause are not made up for, and do not count as skipped.
+   * Pauses or resumes a schedule. Ticks that fall within a pause are not run later, and do not
+   * count as skipped.
    */
   void setPaused(Schedule schedule, boolean isPaused);
 
-  /** A sentence that says why a schedule makes no jobs until someone acts; empty if it works. */
+  /**
+   * Returns a sentence that describes a problem that keeps the schedule from creating jobs, or
+   * empty if there is none.
+   */
   Optional<String> obstacle(Schedule schedule);
 
   /**
-   * Makes a job now, also during a pause, and leaves the next tick as it is.
+   * Creates a job immediately, even if the schedule is paused. Does not affect the next tick.
    *
    * @return the new job, or empty if there is an {@link #obstacle}, or the previous job is
    *     unfinished
@@ -52,6 +58,6 @@ public interface ScheduleService {
   /** See {@link ScheduleStore#list}. */
   List<Schedule> list(@Nullable String client, Schedule.Id after, int limit);
 
-  /** Deletes a schedule. The jobs that it has made stay. */
+  /** Deletes a schedule, but not the jobs that it has created. */
   void delete(Schedule.Id id);
 }

@@ -7,8 +7,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Port: the schedules of a store. Safe for use by many threads. Each method waits for the store,
- * and throws a {@code StoreAccessException} if that does not work.
+ * Persists schedules. Thread-safe. Each method blocks on the store, and throws a {@code
+ * StoreAccessException} if it is unavailable.
  */
 public interface ScheduleStore {
   /**
@@ -26,13 +26,13 @@ public interface ScheduleStore {
       Instant now,
       @Nullable Boolean isPaused);
 
-  /** Begins or ends a pause, and sets the next tick if that is a change. */
+  /** Pauses or resumes a schedule. Sets the next tick to {@code next} only if the state changes. */
   void setPaused(Schedule.Id id, boolean isPaused, Instant next);
 
   Optional<Schedule> find(Schedule.Id id);
 
   /**
-   * Schedules in the order of their names and clients.
+   * Lists schedules, sorted by name and client.
    *
    * @param client the client whose schedules are listed, or null for all clients
    * @param after the schedule after which the list starts
@@ -46,7 +46,7 @@ public interface ScheduleStore {
 
   /**
    * Returns a limited number of schedules that are due, or whose next tick was computed after
-   * {@code plannedAfter}, which indicates that a clock was ahead.
+   * {@code plannedAfter}, which means that it was computed with a clock that was ahead.
    */
   List<Schedule> due(Instant now, Instant plannedAfter);
 
@@ -61,7 +61,7 @@ public interface ScheduleStore {
   Outlook outlook();
 
   /**
-   * What one tick does to a schedule.
+   * The changes that one tick makes to a schedule.
    *
    * @param next the time of the following tick
    * @param job the submission of the tick's job, or null if the tick creates none
@@ -75,13 +75,13 @@ public interface ScheduleStore {
 
   /**
    * Stores a tick in one transaction. Returns false if the schedule has changed since it was read,
-   * for example because another requester was first.
+   * for example because another requester has already stored this tick.
    */
   boolean advance(Schedule schedule, Tick tick);
 
   /**
-   * Stores a job between two ticks. Returns false if the schedule has made another job since it was
-   * read.
+   * Stores a manually triggered job. Returns false if the schedule has created another job since it
+   * was read.
    */
   boolean run(Schedule schedule, JobEvent.Submitted job);
 }

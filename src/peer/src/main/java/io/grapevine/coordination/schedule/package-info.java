@@ -1,4 +1,4 @@
-/** Cron schedules: their values, the service for clients, and the port to the store. */
+/** Cron schedules: the model, the service for clients, and the storage interface. */
 @NullMarked
 package io.grapevine.coordination.schedule;
 

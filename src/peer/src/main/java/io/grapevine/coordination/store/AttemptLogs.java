@@ -4,14 +4,17 @@ import io.grapevine.job.AttemptId;
 import io.grapevine.job.LogPiece;
 import java.util.Optional;
 
-/** Port: the stored logs of attempts. A log is deleted with its job. */
+/** Stores the logs of attempts. A log is deleted with its job. */
 public interface AttemptLogs {
   /**
-   * Stores a piece in place of any that it overlaps, without waiting. It is lost if the store is
-   * down.
+   * Asynchronously stores a log chunk, replacing any chunks that it overlaps. The chunk is lost if
+   * the store is unavailable.
    */
   void append(AttemptId attempt, LogPiece piece);
 
-  /** Reads what is kept after a position; empty if there is nothing. Waits for the store. */
+  /**
+   * Reads the retained log after the given position, or returns empty if there is none. Blocks on
+   * the store.
+   */
   Optional<LogPiece> read(AttemptId attempt, long after);
 }

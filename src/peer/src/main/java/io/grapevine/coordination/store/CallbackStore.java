@@ -9,30 +9,29 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Port: the callbacks that this peer has to send. They are those of its own finished jobs, and
- * those of dead requesters on the same database. The store adds a callback in the transaction that
- * stores the outcome of its job.
+ * Stores the callbacks that this peer has to send: those for its own finished jobs, and those taken
+ * over from dead requesters on the same database. The store adds a callback in the same transaction
+ * as its job's outcome.
  *
- * <p>Safe for use by many threads. Methods wait for the store, and throw {@code
- * StoreAccessException} if it fails.
+ * <p>Thread-safe. Methods block on the store, and throw {@code StoreAccessException} if it fails.
  */
 public interface CallbackStore {
   /**
    * The callback of a finished job.
    *
    * @param client the client that submitted the job
-   * @param receiver the host and port of the URL, which callbacks to one server have in common
+   * @param receiver the URL's host and port, used to group callbacks by server
    */
   record Entry(JobId job, String client, String receiver, CallbackStatus status) {
-    /** The same callback with another status. */
+    /** Returns a copy with the given status. */
     public Entry with(CallbackStatus next) {
       return new Entry(job, client, receiver, next);
     }
   }
 
   /**
-   * Pending callbacks in the order of their next attempts, whether or not these are due. Those of
-   * the given receivers and clients are left out.
+   * Lists pending callbacks by the time of their next attempt, including ones that are not due yet.
+   * Callbacks for the given receivers and clients are excluded.
    */
   List<Entry> pending(Set<String> exceptReceivers, Set<String> exceptClients, int limit);
 
@@ -43,7 +42,8 @@ public interface CallbackStore {
    * Claims delivery attempts for this peer. This is a compare-and-set on the number of attempts, so
    * of several peers that begin the same attempt, only one succeeds.
    *
-   * @param attempts callbacks with the status that {@link CallbackStatus#attempted} has given
+   * @param attempts the callbacks, each with the status returned by {@link
+   *     CallbackStatus#attempted}
    * @return the callbacks that the caller may send
    */
   List<Entry> claim(List<Entry> attempts);
@@ -57,6 +57,6 @@ public interface CallbackStore {
   /** Records the result of an attempt, unless a later attempt has been claimed meanwhile. */
   void record(Entry result);
 
-  /** Sets the listener that runs when a callback was added. It must not block. */
+  /** Sets the listener that runs whenever a callback is added. It must not block. */
   void onAdded(Runnable listener);
 }

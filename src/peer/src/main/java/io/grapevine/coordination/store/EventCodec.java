@@ -43,15 +43,17 @@ import tools.jackson.databind.module.SimpleModule;
 import tools.jackson.databind.util.StdConverter;
 
 /**
- * The stored JSON of an entry in a job's history: the components of its record, and its {@code
- * kind}. A payload is described by its digest and media type only. Clients never see this form.
+ * Encodes job history entries as JSON for storage. The JSON contains the record's components and
+ * its {@code kind}. A payload is represented only by its digest and media type. Clients never see
+ * this format.
  *
- * <p>A reader ignores members and kinds of events that it does not know, and keeps them in the row.
- * So a release may add whatever its predecessor can do without, and a new member must be nullable.
- * Any other change needs a higher {@link #VERSION}, whose rows older peers leave alone.
+ * <p>Readers ignore unknown properties and event kinds, and preserve them in the row. A release may
+ * therefore add anything that the previous release can safely ignore, and new properties must be
+ * nullable. Any other change requires a higher {@link #VERSION}; older peers do not touch rows with
+ * a higher version.
  */
 public final class EventCodec {
-  /** The version that is written. */
+  /** The format version that this release writes. */
   public static final int VERSION = 1;
 
   private static final JsonMapper JSON = mapper();
@@ -102,7 +104,7 @@ public final class EventCodec {
     }
   }
 
-  /** The event is of a kind that a newer version has added. */
+  /** Thrown for an event kind that was added by a newer release. */
   public static final class UnknownKindException extends IllegalArgumentException {
     UnknownKindException(Throwable cause) {
       super(cause);
@@ -167,7 +169,10 @@ public final class EventCodec {
   @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "kind")
   private interface Tagged {}
 
-  /** The envelope of a receipt has those of up to 63 other jobs, so only the ledger keeps it. */
+  /**
+   * Omits a receipt's signed envelope. The envelope is shared with up to 63 other jobs, so it is
+   * stored only in the ledger.
+   */
   private interface Unsigned {
     @SuppressWarnings("unused") // Jackson copies the annotation to the record.
     @JsonSerialize(converter = Emptying.class)
@@ -182,8 +187,8 @@ public final class EventCodec {
   }
 
   /**
-   * Earlier builds also stored readers that are clients of other peers. They are dropped, because
-   * ignoring only their {@code peer} would give the job to a local client of the same name.
+   * Drops stored readers that are clients of other peers, which earlier builds allowed. Merely
+   * ignoring their {@code peer} property would let a local client with the same name read the job.
    */
   private interface WithLocalReaders {
     @SuppressWarnings("unused") // Jackson copies the annotation to the record.
@@ -207,11 +212,12 @@ public final class EventCodec {
 
   private static PeerId peer(String text) {
     return PeerId.ofText(text)
-        .orElseThrow(() -> new IllegalArgumentException("not a peer: " + text));
+        .orElseThrow(() -> new IllegalArgumentException("invalid peer id: " + text));
   }
 
   private static JobId job(String text) {
-    return JobId.parse(text).orElseThrow(() -> new IllegalArgumentException("not a job: " + text));
+    return JobId.parse(text)
+        .orElseThrow(() -> new IllegalArgumentException("invalid job id: " + text));
   }
 
   private static AttemptId attempt(String text) {
@@ -263,9 +269,10 @@ public final class EventCodec {
   }
 
   /**
-   * Checks a value and everything in it. Jackson reads an absent component of a record as null.
+   * Recursively checks that no required record component is null. Jackson reads a missing property
+   * as null.
    *
-   * @throws IllegalArgumentException if a component is null that must not be
+   * @throws IllegalArgumentException if a required component is null
    */
   private static void checkComplete(@Nullable Object checked) {
     switch (checked) {
@@ -305,7 +312,7 @@ public final class EventCodec {
       try {
         return accessor.invoke(whole);
       } catch (ReflectiveOperationException hidden) {
-        throw new IllegalStateException("records of jobs are public", hidden);
+        throw new IllegalStateException("job records must be public", hidden);
       }
     }
   }

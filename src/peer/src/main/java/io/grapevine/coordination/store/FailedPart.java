@@ -10,15 +10,16 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * The job at the bottom of a tree whose failure has failed the tree. It is looked up when a client
- * asks, because an outcome is gossiped, and so must not name files.
+ * The descendant job whose failure caused its tree to fail. It is looked up on demand and not
+ * included in the outcome, because outcomes are gossiped and must not reveal file names.
  *
  * @param name a description of the job's place in the tree, such as "child 4 (scene-3.txt) of child
  *     2"
  */
 public record FailedPart(Job job, String name) {
   /**
-   * Empty unless the job has failed because of a child that is still stored. Waits for the store.
+   * Finds the descendant that caused the job to fail. Returns empty unless the job failed because
+   * of a child that is still stored. Blocks on the store.
    */
   public static Optional<FailedPart> of(Job parent, JobReader store) {
     if (!parent.isParent() || parent.status() != JobStatus.FAILED) {
@@ -54,8 +55,8 @@ public record FailedPart(Job job, String name) {
   }
 
   /**
-   * Says which part it is, and where it ran last. The first other worker that has failed it is
-   * named too, because that one may have used up the attempts.
+   * Describes the failed job and the worker that ran it last. If the job also failed on other
+   * workers, the first of them is mentioned too, because that worker may have used up the attempts.
    */
   public String describe(PeerNames names) {
     PeerId worker = job.worker();
@@ -67,12 +68,12 @@ public record FailedPart(Job job, String name) {
             .findFirst()
             .map(other -> " Before that, it failed on %s.".formatted(nameOf(other, names)))
             .orElse("");
-    return "The part that failed is %s, a job of the type %s%s.%s"
+    return "The part that failed is %s, a job of type %s%s.%s"
         .formatted(
             name, job.spec().type(), worker == null ? "" : " on " + nameOf(worker, names), earlier);
   }
 
-  /** The latest stack trace from the worker on which the part ran last. */
+  /** The latest stack trace from the worker that last ran the failed job. */
   public Optional<String> stackTrace() {
     return job.attempts().reversed().stream()
         .filter(attempt -> Objects.equals(attempt.worker(), job.worker()))

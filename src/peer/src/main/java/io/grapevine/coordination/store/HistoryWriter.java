@@ -29,11 +29,11 @@ public final class HistoryWriter {
   private final AtomicBoolean posted = new AtomicBoolean();
 
   /**
-   * Writes to this store.
+   * Creates a writer for the given store.
    *
    * @param loop a function that runs a task on the loop thread
-   * @param scheduler the receiver of the store's answers. It is called on the loop thread, already
-   *     during {@link #write} if the store keeps the entry at once
+   * @param scheduler receives the store's acknowledgements on the loop thread. It is called from
+   *     within {@link #write} if the write completes synchronously
    */
   public HistoryWriter(
       JobStore store, Consumer<Runnable> loop, Consumer<SchedulerEvent> scheduler) {
@@ -84,8 +84,9 @@ public final class HistoryWriter {
    * Adds a job, in one atomic write with its award if it has one.
    *
    * @param key the idempotency key, or null if the client gave none
-   * @param award the write of its {@link JobEvent.Awarded}; absent if it has none yet
-   * @return the store's answer, which the scheduler gets first
+   * @param award the write for the job's {@link JobEvent.Awarded}, or null if it has no award yet
+   * @return the store's result, which completes after the acknowledgement has been sent to the
+   *     scheduler
    */
   public CompletableFuture<Submission> admit(
       long write,
@@ -124,8 +125,8 @@ public final class HistoryWriter {
   }
 
   /**
-   * Turns an exception into a failed future. The scheduler must get an answer to every write, or
-   * the job would wait for ever.
+   * Turns an exception into a failed future. The scheduler must get a response to every write, or
+   * the job would wait forever.
    */
   private static <T> CompletableFuture<T> attempt(Supplier<CompletableFuture<T>> writing) {
     try {

@@ -11,37 +11,38 @@ import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /**
- * Port: the files in the store. Knowing a digest gives nothing, so each question names a job or a
- * client. The methods wait for the store, unless they say otherwise. Safe for use by many threads.
+ * Provides access to the files in the store. Knowing a digest does not grant access, so lookups are
+ * scoped to a job or a client. Methods block on the store unless noted otherwise. Thread-safe.
  */
 public interface JobFiles {
-  /** A file that a job still has. */
+  /** Returns one of a job's files, or empty if the job does not reference it or it was deleted. */
   Optional<Content> ofJob(JobId job, Digest digest);
 
-  /** Those of at most a thousand blobs that a job still has. */
+  /** Returns the subset of the given digests (at most 1,000) that are still stored for the job. */
   Set<Digest> keptBy(JobId job, List<Digest> digests);
 
   /**
-   * The bucket takes no files.
+   * An outage in which the storage bucket does not accept files.
    *
    * @param detail a message for an operator, with the bucket's URL and what to check
-   * @param isReadable whether its files can still be read, as when it is only full
-   * @param mayBeOver whether calls are tried again, because a probe has passed
+   * @param isReadable whether existing files can still be read, for example if the bucket is merely
+   *     full
+   * @param mayBeOver whether a probe has succeeded, so that requests are being attempted again
    */
   record Outage(String detail, boolean isReadable, boolean mayBeOver) {}
 
-  /** Whether the files are in a bucket. Never waits. */
+  /** Whether the files are stored in a bucket. Never blocks. */
   default boolean areInBucket() {
     return false;
   }
 
-  /** Empty unless the store has a bucket that fails. Never waits. */
+  /** Returns the current bucket outage, or empty if there is none. Never blocks. */
   Optional<Outage> outage();
 
-  /** Whether a stored blob is known to be missing or damaged. In an outage, none is. */
+  /** Whether a stored blob is known to be missing or corrupt. Always false during an outage. */
   boolean isLost(Digest digest, long size);
 
-  /** Whether retention has taken any of these blobs from a job. */
+  /** Whether retention has deleted any of the given blobs of a job. */
   default boolean isAnyGone(JobId job, Stream<Blob> blobs) {
     return blobs
         .map(Blob::digest)
@@ -49,34 +50,35 @@ public interface JobFiles {
         .anyMatch(some -> !keptBy(job, some).containsAll(some));
   }
 
-  /** Whether retention has taken any part of a job's payload or result. */
+  /** Whether retention has deleted any part of a job's payload or result. */
   default boolean isAnyGone(JobId job, Content content) {
-    // A list that is gone cannot be read.
+    // Check the large parts first: they include the file list, which cannot be read if it was
+    // deleted.
     return content.hasBlobs()
         && (isAnyGone(job, content.largeParts()) || isAnyGone(job, content.blobs()));
   }
 
-  /** A blob that a client has uploaded, or that one of its jobs has. */
+  /** Finds a blob that the client has uploaded or that one of its jobs references. */
   Optional<Blob> ofClient(String client, Digest digest);
 
-  /** Keeps a blob for an hour, or until a job of its client has it. */
+  /** Stores a blob and retains it for an hour, or until one of the client's jobs references it. */
   void upload(String client, Blob blob);
 
-  /** The bytes of those blobs that a client does not have in the store yet. */
+  /** The total size of the given blobs that are not yet stored for this client. */
   long newBytes(String client, Stream<Blob> blobs);
 
   /**
-   * The bytes of a client's files that retention may not delete, as of some seconds ago. Never
-   * waits.
+   * The total size of a client's files that retention may not delete. May be a few seconds stale.
+   * Never blocks.
    */
   long neededBytes(String client);
 
-  /** The same for all clients. */
+  /** Like {@link #neededBytes(String)}, but for all clients together. */
   long neededBytes();
 
-  /** The bytes on this peer's disk that would give way to new jobs. Never waits. */
+  /** The number of bytes on this peer's disk that can be evicted for new jobs. Never blocks. */
   long disposableBytes();
 
-  /** Adds to a client's needed bytes until they are counted again. Never waits. */
+  /** Adds to a client's {@link #neededBytes(String)} until the next recount. Never blocks. */
   void charge(String client, long bytes);
 }

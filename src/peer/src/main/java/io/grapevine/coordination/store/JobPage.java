@@ -6,8 +6,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Part of a list of jobs, the newest first unless its scope is {@link JobQuery.Scope.OldestFirst}.
+ * A page of jobs, newest first unless the query's scope is {@link JobQuery.Scope.OldestFirst}.
  *
- * @param next the job behind which the next page begins; absent on the last one
+ * @param next the cursor after which the next page starts, or null on the last page
  */
 public record JobPage(List<Job> jobs, @Nullable JobId next) {}

@@ -16,19 +16,19 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Conditions on jobs. An absent condition matches every job.
+ * A filter for listing jobs. A null condition matches every job.
  *
  * @param statuses the statuses to match, or empty for all
- * @param isRetried whether another job repeats it. Only the store knows that, and {@link #matches}
- *     ignores it
+ * @param isRetried whether the job has been retried as a new job. Only the store can evaluate this,
+ *     so {@link #matches} ignores it
  * @param labels the labels that the job must have, with these values
  * @param worker the worker of the latest attempt
  * @param before the job at which the previous page ended; only older jobs match
  * @param limit the maximum number of jobs in the page, 1 to 1 000
- * @param caller the client that asks; only jobs that it may use match
+ * @param caller the calling client; only jobs that it may access match
  * @param isRetrying the required value of {@link Job#isRetrying}
- * @param error the condition on {@link Job#error}. The store does not know it, so a page may have
- *     fewer jobs than its limit
+ * @param error the required value of {@link Job#error}. The store cannot filter by it in SQL, so a
+ *     page may contain fewer jobs than the limit
  * @param predecessor a job that the matching jobs must run after
  */
 @RecordBuilder
@@ -51,7 +51,7 @@ public record JobQuery(
     @Nullable JobId predecessor) {
   /** The kind of jobs in a page. */
   public sealed interface Scope {
-    /** Jobs without a parent, and also children if the query names a worker. */
+    /** Jobs without a parent, and also children if the query filters by worker. */
     record Jobs() implements Scope {}
 
     /** Jobs without a parent that are newer than the given one, listed with the oldest first. */
@@ -61,7 +61,10 @@ public record JobQuery(
     record ChildrenOf(JobId parent) implements Scope {}
   }
 
-  /** A builder that begins with the single jobs of all clients, in pages of at most this many. */
+  /**
+   * Returns a builder that initially matches the top-level jobs of all clients, with the given page
+   * size.
+   */
   public static JobQueryBuilder builder(int limit) {
     return JobQueryBuilder.builder()
         .limit(limit)
@@ -101,7 +104,8 @@ public record JobQuery(
       case Scope.OldestFirst oldest ->
           spec.parent() == null
               && (oldest.after() == null || spec.id().compareTo(oldest.after()) > 0);
-      // A child that a retry has adopted still names its first parent.
+      // Do not compare parent ids: a child that a retry has reused still refers to its original
+      // parent.
       case Scope.ChildrenOf _ -> spec.parent() != null;
     };
   }

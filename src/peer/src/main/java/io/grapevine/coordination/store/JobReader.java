@@ -14,21 +14,23 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** The part of the {@link JobStore} that clients read. Its methods may wait for the disk. */
+/** The read-only part of the {@link JobStore}. Its methods may block on disk I/O. */
 public interface JobReader {
   /**
-   * The current state of a job. When the job is over, the bytes of its payload may be missing, but
-   * not their media type and digest.
+   * Returns a job's current state. For a finished job, the payload's bytes may be missing, but its
+   * media type and digest are always present.
    */
   Optional<Job> find(JobId id);
 
-  /** Those of these jobs that are stored, in any order. */
+  /**
+   * Returns the stored jobs with the given ids, in no particular order. Unknown ids are skipped.
+   */
   Collection<Job> findAll(List<JobId> ids);
 
-  /** Those of these jobs that exist and have no outcome yet. */
+  /** Returns the subset of the given ids whose jobs exist and have no outcome yet. */
   Set<JobId> unfinishedAmong(List<JobId> ids);
 
-  /** The jobs that wait in the store. */
+  /** The jobs that are waiting in the store. */
   StoredQueue queue();
 
   /** The children of jobs and batches. */
@@ -37,7 +39,7 @@ public interface JobReader {
   /** The files of jobs and clients. */
   JobFiles files();
 
-  /** The order of split jobs on a full disk. */
+  /** Decides which job trees may proceed when disk space is low. */
   default TreeOrder treeOrder() {
     return TreeOrder.NONE;
   }
@@ -48,19 +50,19 @@ public interface JobReader {
   /** The job that retries the given job; empty if it has not been retried. */
   Optional<JobId> retriedBy(JobId id);
 
-  /** Whether a job was cancelled because a predecessor has ended without success. */
+  /** Whether a job was cancelled because a predecessor did not succeed. */
   boolean isCancelledByPredecessor(JobId id);
 
   /** Gives access to the jobs that other requesters run on this store. */
   SharedStore shared();
 
-  /** Up to a hundred of the stored jobs and batches that this requester has to finish. */
+  /** Returns up to 100 unfinished jobs and batches that this requester is responsible for. */
   List<JobId> open();
 
-  /** The bytes of a client's payloads and results that retention may not delete yet. */
+  /** The total size of a client's payloads and results that retention may not delete yet. */
   long bytesStoredBy(String client);
 
-  /** The history, the oldest entry first; empty if there is no such job. */
+  /** Returns a job's history, oldest entry first; empty if there is no such job. */
   List<JobEvent> history(JobId id);
 
   /**
@@ -69,12 +71,15 @@ public interface JobReader {
    */
   Optional<Content> payload(JobId id);
 
-  /** The result; empty if there is none. The bytes of a large one are read when they are needed. */
+  /** Returns a job's result, or empty if there is none. Large results are loaded lazily. */
   Optional<Content> result(JobId id);
 
   /** The status of the job's callback; empty if it has none. */
   Optional<CallbackStatus> callbackStatus(Job job);
 
-  /** Jobs that meet the conditions; payloads are as in {@link #find}. */
+  /**
+   * Returns a page of the jobs that match the query. As with {@link #find}, payload bytes may be
+   * missing.
+   */
   JobPage list(JobQuery query);
 }

@@ -1,12 +1,12 @@
 package io.grapevine.coordination.store;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.JobRequest.Key;
+import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.StoreFault;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.queue.Queues;
-import io.grapevine.files.DiskRoom;
+import io.grapevine.files.DiskSpace;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -25,8 +25,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Port: stores jobs, their histories and results. Safe for use by many threads. Methods that return
- * a future never wait for the disk; the others may.
+ * Stores jobs with their histories and results. Thread-safe. Methods that return a future never
+ * block on disk I/O, but the others may.
  *
  * <p>A write has no timeout. Its future completes when the store is done with it, so a caller that
  * times out must stop waiting without completing the future. A write that reports a failure may
@@ -40,8 +40,8 @@ public interface JobStore extends JobReader, AutoCloseable {
   int MAX_HISTORY = 1_000;
 
   /**
-   * Stores the blobs of a payload, which has to happen before its job is admitted or enqueued. This
-   * method blocks on the disk. They are deleted again unless the job follows soon.
+   * Stores a payload's blobs, which must be done before its job is admitted or enqueued. Blocks on
+   * disk I/O. The blobs are deleted again unless the job is stored soon afterwards.
    *
    * @return the stored content, to be used as the job's payload
    * @throws StoreAccessException if it cannot be stored
@@ -50,67 +50,71 @@ public interface JobStore extends JobReader, AutoCloseable {
 
   /**
    * Adds a new job as claimed by this requester, unless the idempotency key was used before. Never
-   * waits for the disk. Entries of this job that are appended before the future is completed are
-   * written after it, or fail.
+   * blocks. Entries that are appended for this job before the future completes are either written
+   * after it or fail.
    *
    * @param key the idempotency key, or null if the client gave none
-   * @param award the second entry of the history, which is stored atomically with the first; absent
-   *     if the job has to wait for a slot
-   * @return a future with the answer: accepted when the job is durable and can be read; repeated or
-   *     a conflict if the key is known; failed with {@link StoreAccessException} when it cannot be
-   *     kept, and with {@link AwardRefusedException} when it was stored without its award
+   * @param award the second history entry, which is stored atomically with the first, or null if
+   *     the job has to wait for a slot
+   * @return a future with the result: {@code Accepted} once the job is durable and readable, or
+   *     {@code Repeated} or {@code KeyConflict} if the key is known. It fails with {@link
+   *     StoreAccessException} if the job cannot be stored, and with {@link AwardRefusedException}
+   *     if the job was stored without its award
    */
   CompletableFuture<Submission> admit(
-      JobEvent.Submitted event, @Nullable Key key, JobEvent.@Nullable Awarded award);
+      JobEvent.Submitted event, JobRequest.@Nullable Key key, JobEvent.@Nullable Awarded award);
 
   /**
-   * Like {@link #admit}, but leaves the job to whichever requester has a slot for it once it is
-   * due. If another job has its unique key, the answer repeats that job.
+   * Like {@link #admit}, but leaves the job unclaimed, so that any requester with a slot can claim
+   * it once it is due. If another job has the same unique key, that job is returned as {@code
+   * Repeated}.
    */
-  CompletableFuture<Submission> enqueue(JobEvent.Submitted event, @Nullable Key key);
+  CompletableFuture<Submission> enqueue(JobEvent.Submitted event, JobRequest.@Nullable Key key);
 
   /**
-   * Like {@link #enqueue}, for several jobs that are stored all or not at all.
+   * Like {@link #enqueue}, but stores several jobs atomically.
    *
    * @param keys one idempotency key for each job, or an empty list
-   * @return the id of each job, or of the job that has its unique key; empty if one of the
-   *     idempotency keys was used before, so that nothing is stored
+   * @return the id of each job, or of the existing job with the same unique key. If any idempotency
+   *     key was used before, nothing is stored and the list is empty
    */
-  CompletableFuture<List<JobId>> enqueueAll(List<JobEvent.Submitted> events, List<Key> keys);
+  CompletableFuture<List<JobId>> enqueueAll(
+      List<JobEvent.Submitted> events, List<JobRequest.Key> keys);
 
   /**
-   * Claims and awards the first jobs of a lane. Never waits. The {@link Ownership} gets exactly one
-   * {@link SchedulerEvent.Claimed} in answer, before which the lane must not be claimed again.
+   * Claims and awards the first jobs of a lane. Never blocks. The {@link Ownership} receives
+   * exactly one {@link SchedulerEvent.Claimed} in response, and the lane must not be claimed again
+   * until then.
    */
   void claim(SchedulerEffect.Claim claim);
 
   /**
-   * Gives up the claim on a job that has no worker, after all its entries. Never waits.
+   * Releases the claim on a job that has no worker, after its pending entries are written. Never
+   * blocks.
    *
-   * @param backoff the time for which no requester claims it; may be zero
+   * @param backoff how long to wait before any requester may claim the job again; may be zero
    */
   CompletableFuture<Void> giveBack(JobId job, Duration backoff);
 
-  /** Whether this requester has claimed the job, and it is not over. Never waits. */
+  /** Whether the job is unfinished and claimed by this requester. Never blocks. */
   boolean isClaimed(JobId job);
 
   /**
-   * The answer of {@link #admit} for a request with this key, if the key was used before.
+   * Returns the result that {@link #admit} would give for this key, or empty if the key is unused.
    *
-   * @param request a function that makes the repeated request's job with a given id. It stands in
-   *     for a job that has been deleted, of which the store knows only the id, the times and the
-   *     status
+   * @param request rebuilds the job from the repeated request and a given id. It is used if the
+   *     original job has been deleted, because the store then retains only its id, times and status
    */
-  Optional<Submission> recall(Key key, Function<JobId, JobSpec> request);
+  Optional<Submission> recall(JobRequest.Key key, Function<JobId, JobSpec> request);
 
   /**
-   * Adds entries to the history of one job, in one write. Never waits. Entries of one job are kept
-   * in the order in which they were added.
+   * Appends entries to one job's history in a single write. Never blocks. A job's entries are
+   * stored in the order in which they were appended.
    *
    * @param result the job's result, which comes with the event that concludes the job
-   * @return a future that completes when the entries are durable and can be read. It fails with
-   *     {@link StoreAccessException} when they cannot be kept, also for a job that is finished or
-   *     unknown here
+   * @return a future that completes when the entries are durable and readable. It fails with {@link
+   *     StoreAccessException} if they cannot be stored, including when the job is finished or
+   *     unknown to this requester
    */
   CompletableFuture<Void> appendAll(List<JobEvent> events, @Nullable Content result);
 
@@ -120,16 +124,16 @@ public interface JobStore extends JobReader, AutoCloseable {
   }
 
   /**
-   * Stores cancellations in one commit. The requester that has a job, or gets it next, carries its
-   * cancellation out.
+   * Stores cancellation requests in one transaction. Each is executed by the requester that owns
+   * the job, or that claims it next.
    *
-   * @throws StoreAccessException if it is not durable after some seconds
+   * @throws StoreAccessException if the requests are not durable within a few seconds
    */
   void requestCancellations(List<CancelRequested> requests);
 
   /**
-   * Makes a job due that waits for a time in the store, or backs off at another requester. Waits
-   * for the store.
+   * Makes a job due immediately if it is waiting in the store for its start time, or if another
+   * requester is holding it for a retry backoff. Blocks on the store.
    */
   void makeDue(JobId id);
 
@@ -137,8 +141,9 @@ public interface JobStore extends JobReader, AutoCloseable {
   Set<JobId> delete(List<JobId> ids);
 
   /**
-   * Ends the hour for which the files of a finished job and its descendants must stay. They leave
-   * its client's quota, and are the first to go when room is short. Waits for the store.
+   * Ends the one-hour guaranteed retention of the files of a finished job and its descendants. They
+   * no longer count against the client's quota, and are evicted first when disk space is low.
+   * Blocks on the store.
    */
   void release(JobId job);
 
@@ -148,16 +153,16 @@ public interface JobStore extends JobReader, AutoCloseable {
   }
 
   /**
-   * Fails the write of an award, and of the entries behind it, while the job's queue is paused or
-   * at its rate limit. As after any failed write, the job has to be read again.
+   * Signals that an award, and any entries after it, were not written because the job's queue is
+   * paused or at its rate limit. As after any failed write, the job must then be reloaded.
    */
   final class AwardRefusedException extends RuntimeException {
     public AwardRefusedException() {
-      super("the rules of the queue allow no start now", null, false, false);
+      super("the queue is paused or has reached its rate limit", null, false, false);
     }
   }
 
-  /** The histories of all unfinished jobs that this requester has claimed, the oldest job first. */
+  /** The histories of all unfinished jobs that this requester has claimed, oldest job first. */
   default List<List<JobEvent>> unfinished() {
     return unfinished(_ -> true);
   }
@@ -181,16 +186,16 @@ public interface JobStore extends JobReader, AutoCloseable {
    */
   void own(Ownership ownership);
 
-  /** Whether entries can be stored now. */
+  /** Reports whether the store can currently accept writes. */
   Health health();
 
-  /** The defaults of a type's queue, as of about a second ago. Never waits. */
+  /** The default job options of a work type's queue, as of about a second ago. Never blocks. */
   Queues.Defaults defaultsOf(WorkType type);
 
-  /** The room on the store's disk. It may wait for a moment. */
-  DiskRoom room();
+  /** The space on the store's disk. May block briefly. */
+  DiskSpace diskSpace();
 
-  /** Whether a write has been waiting for seconds. */
+  /** Whether the store is lagging, meaning that a write has been pending for several seconds. */
   boolean isBehind();
 
   /** Whether jobs survive the end of the process, so that unfinished ones can stay in the store. */
@@ -200,26 +205,27 @@ public interface JobStore extends JobReader, AutoCloseable {
   @Override
   void close();
 
-  /** Whether an event is added to a history of this length. */
+  /** Whether an event should be stored, given the number of entries already in the history. */
   static boolean isKept(JobEvent event, int entries) {
-    // A job that has reported much progress must still be able to say that its worker is silent.
+    // ContactChanged events have a higher limit, so that losing contact with a worker is still
+    // recorded after progress reports have filled the history.
     return entries < (event instanceof JobEvent.ContactChanged ? 2 * MAX_HISTORY : MAX_HISTORY)
         || !event.isRepetitive();
   }
 
-  /** Receives changes of ownership. Called on a thread of the store. */
+  /** Receives changes in job ownership. Called on one of the store's threads. */
   interface Ownership {
     /**
-     * Whether this peer can run further jobs: those of dead requesters, and those that wait in the
+     * Whether this peer may claim more jobs, either from dead requesters or from the queue in the
      * store.
      */
     boolean takesOver();
 
     /**
-     * Passes news of the store to the scheduler: its lanes, jobs that are claimed or lost, and
-     * cancellations, which may come more than once.
+     * Passes a store event to the scheduler: lane updates, claimed or lost jobs, and cancellations.
+     * Cancellations may be delivered more than once.
      */
-    void report(SchedulerEvent news);
+    void report(SchedulerEvent event);
 
     /**
      * Reports that this requester's lease has expired, so that others may have taken over its jobs.
@@ -227,7 +233,10 @@ public interface JobStore extends JobReader, AutoCloseable {
      */
     void lost();
 
-    /** This requester can write again. {@link JobStore#unfinished} has the jobs that are left. */
+    /**
+     * Reports that this requester can write again. {@link JobStore#unfinished} returns the jobs
+     * that it still owns.
+     */
     void regained();
   }
 

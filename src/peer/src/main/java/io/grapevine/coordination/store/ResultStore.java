@@ -8,19 +8,19 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Port: stores the results of a worker until their requesters acknowledge them. No call waits.
- * Changes take effect in their order.
+ * Stores a worker's results until their requesters acknowledge them. No method blocks. Changes are
+ * applied in call order.
  */
 public interface ResultStore {
-  /** Lists the stored results, also those of an earlier process. */
+  /** Lists the stored results, including those left by an earlier process. */
   CompletableFuture<List<StoredResult>> recall();
 
   /** Stores a result. The future completes when the result is durable. */
   CompletableFuture<Void> store(StoredResult about, Content result);
 
   /**
-   * Loads a result, which is absent if it was forgotten meanwhile. The future fails if the result
-   * cannot be read.
+   * Loads a result, or yields empty if it has been deleted. The future fails if the result cannot
+   * be read.
    */
   CompletableFuture<Optional<Content>> load(Assignment assignment);
 

@@ -21,15 +21,15 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the request that repeats a dead job. The retry is a new job of the same client, and the old
- * one keeps its outcome.
+ * Retries dead jobs. A retry is a new job for the same client, and the original job keeps its
+ * outcome.
  *
- * <p>A retry keeps the order of the jobs. For example, a charge fails, so the shipment that waited
- * for it is cancelled. A retry of the shipment is refused until the charge has been retried. That
- * also retries the shipment, which waits for the new charge.
+ * <p>Retries preserve dependencies between jobs. For example, a payment fails, so the shipment that
+ * depends on it is cancelled. Retrying the shipment is refused until the payment has been retried.
+ * Retrying the payment also retries the shipment, which then waits for the new payment job.
  */
 public record Retries(JobReader store) {
-  /** Says why a job cannot be retried, and what to do instead. */
+  /** Thrown if a job cannot be retried. The message explains why, and what to do instead. */
   public static final class NotRetriedException extends Exception {
     NotRetriedException(String detail) {
       super(detail);
@@ -39,8 +39,8 @@ public record Retries(JobReader store) {
   private static final int PAGE = 100;
 
   /**
-   * Why a successor is cancelled. The first line is the error that broke the chain, so it passes
-   * from job to job.
+   * Builds the cancellation reason for the successor of an unsuccessful job. The first line is the
+   * original error, so that it propagates along the chain.
    */
   public static String cancellationBy(JobId predecessor, JobStatus outcome, String error) {
     return "%s\nThe job was cancelled, because its predecessor %s ended as %s."
@@ -48,11 +48,10 @@ public record Retries(JobReader store) {
   }
 
   /**
-   * Retries a job, and the successors that its failure has cancelled. Repeating the call gives the
-   * same jobs, and so completes one that was cut off. Waits for the store.
+   * Retries a job, and the successors that were cancelled because it failed. The call is
+   * idempotent, so repeating it completes an interrupted retry. Blocks on the store.
    *
-   * @param changes the options for time and attempts that the retry of this job gets in place of
-   *     its own
+   * @param changes overrides for the time and attempt options, applied only to this job's retry
    * @param submit a function that submits a request, or throws if that is refused
    * @return the value that {@code submit} returned for this job
    */
@@ -92,8 +91,8 @@ public record Retries(JobReader store) {
       var _ = submit.apply(requestFor(job, JobOptions.DEFAULTS));
       return true;
     } catch (NotRetriedException _) {
-      return false; // If another of its predecessors is still dead, the retry of that one comes
-      // here again.
+      // Another predecessor may still be dead. Retrying that predecessor will revisit this job.
+      return false;
     }
   }
 
@@ -105,7 +104,7 @@ public record Retries(JobReader store) {
             .formatted(dead.status()));
     require(
         job.parent() == null,
-        "The job is a child of %s. Retry that one, which reuses the children that have succeeded."
+        "The job is a child of %s. Retry the parent instead, which reuses the children that have succeeded."
             .formatted(job.parent()));
     Content payload =
         store
@@ -113,12 +112,13 @@ public record Retries(JobReader store) {
             .orElseThrow(() -> new NotRetriedException("The job has just been deleted."));
     require(
         !store.files().isAnyGone(job.id(), payload) || store.retriedBy(job.id()).isPresent(),
-        "A file of the job was deleted to make room. Submit the job again.");
+        "One of the job's files was deleted to free disk space. Submit the job again.");
     JobOptions options =
         withPredecessors(dead, OptionRules.forRetry(job.options(), changes))
             .payloadFrom(sourceOf(job, payload))
 
-            // A job that was made due early must not wait for its time again.
+            // Drop runAt if the job has already run. It may have been started early, in which case
+            // runAt could still be in the future and would delay the retry.
             .runAt(dead.attempts().isEmpty() ? job.options().runAt() : null)
             .retryOf(job.id())
             .build();
@@ -127,7 +127,8 @@ public record Retries(JobReader store) {
 
   private JobOptionsBuilder withPredecessors(Job dead, JobOptions options)
       throws NotRetriedException {
-    // Only a cancellation ends a job that still waits for its predecessors.
+    // A job can end while waiting for its predecessors only by being cancelled. Any other outcome,
+    // or any attempt, shows that it got past them.
     boolean hasPassed = dead.status() != JobStatus.CANCELLED || !dead.attempts().isEmpty();
     List<JobId> after = new ArrayList<>();
     List<JobId> afterAny = new ArrayList<>();
@@ -145,12 +146,15 @@ public record Retries(JobReader store) {
     }
     require(
         obstacles.length() == 0 || store.retriedBy(dead.id()).isPresent(),
-        "The job runs only after the success of %s. Retry that first, or submit this job again."
+        "The job depends on %s, which did not succeed. Retry that dependency first, or submit this job again."
             .formatted(obstacles));
     return options.toBuilder().after(after).afterAny(afterAny);
   }
 
-  /** The job whose result the retry still has to get; null if the dead job had its payload. */
+  /**
+   * Returns the job whose result the retry needs as its payload, or null if the dead job already
+   * had its payload.
+   */
   private @Nullable JobId sourceOf(JobSpec dead, Content payload) {
     JobId source = dead.options().payloadFrom();
     boolean isPending = payload.mediaType().equals(JobRequest.PENDING_PAYLOAD.mediaType());

@@ -15,8 +15,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stored form of an attempt that simply succeeds. Its start, its end and the outcome are
- * derived from these values and from its award.
+ * The compact stored form of a successful attempt. The attempt's start and end events and the job's
+ * outcome are reconstructed from these values and the award.
  *
  * @param startedAt when the attempt started, or null if the start was stored earlier
  * @param result the digest in the worker's receipt
@@ -29,7 +29,10 @@ public record Success(
     long reward,
     @Nullable String codeVersion) {
 
-  /** The form of these last events of a job; empty unless exactly they can be derived from it. */
+  /**
+   * Returns the compact form of a job's final events, or empty if they could not be reconstructed
+   * exactly from it.
+   */
   public static Optional<Success> of(List<JobEvent> events, Job job) {
     Outcome outcome = job.outcome();
     Receipt receipt = outcome == null ? null : outcome.receipt();

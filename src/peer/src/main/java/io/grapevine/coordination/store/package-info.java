@@ -1,6 +1,6 @@
 /**
- * The ports to the job store, of which {@link io.grapevine.coordination.store.JobStore} is the main
- * one, and the encoding of job histories.
+ * The storage interfaces for jobs, chiefly {@link io.grapevine.coordination.store.JobStore}, and
+ * the encoding of job histories.
  */
 @NullMarked
 package io.grapevine.coordination.store;

@@ -8,11 +8,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * One entry of a {@link ChildList}.
  *
- * @param payload the payload of the child or, for a last step, its further arguments
+ * @param payload the child's payload or, for a last step, its additional arguments
  * @param options the options of the child, limited to time, attempts and requirements
- * @param isLast whether this is the last step, which gets the results of the others
- * @param resultsIn the member of the last step's payload that gets those results; absent if they
- *     are the whole payload
+ * @param isLast whether this is the last step, which receives the other children's results
+ * @param resultsIn the property of the last step's payload that receives those results, or null if
+ *     they form the whole payload
  */
 public record Child(
     WorkType type,

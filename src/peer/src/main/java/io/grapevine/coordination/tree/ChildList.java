@@ -43,9 +43,9 @@ import tools.jackson.databind.json.JsonMapper;
  * Reads a list of children entry by entry, so that a list of any size needs little memory. Not
  * thread-safe.
  *
- * <p>In the format {@link ListTypes#CHILDREN}, each entry is one line of JSON. A payload that is
- * large or is not JSON follows its line, which then has its size in bytes. The last step is the
- * last entry:
+ * <p>In the {@link ListTypes#CHILDREN} format, each entry is one line of JSON. If a payload is
+ * large or is not JSON, the line gives its size in bytes and the payload follows the line. The last
+ * step is the final entry:
  *
  * <pre>
  * {"type":"count","payload":"a text","maxAttempts":5}
@@ -54,22 +54,26 @@ import tools.jackson.databind.json.JsonMapper;
  * {"type":"sum","last":true,"payload":{"unit":"words"},"resultsIn":"counts"}
  * </pre>
  *
- * <p>The list has the files of all its children, each once. An entry names them by their indexes,
- * as in <code>{"payload":{"video":null},"files":{"/video":0}}</code>.
+ * <p>The files of all children are attached to the list, without duplicates. An entry refers to
+ * them by index, as in <code>{"payload":{"video":null},"files":{"/video":0}}</code>.
  *
  * <p>In the other formats of a batch, each line is the payload of an item.
  */
 public final class ChildList {
-  /** The longest item of a batch, in bytes. */
+  /** Maximum size of a batch item, in bytes. */
   public static final int MAX_ITEM_SIZE = 1 << 20;
 
-  /** The most files of one entry. A last step gets those of the results in addition. */
+  /**
+   * Maximum number of files per entry. A last step additionally receives the files of the results.
+   */
   private static final int MAX_CHILD_FILES = 10_000;
 
-  /** The same for all entries together. */
+  /** Maximum number of files across all entries. */
   private static final int MAX_ALL_FILES = 500_000;
 
-  /** The files of the list are read in blocks of this many, and as many blocks are kept. */
+  /**
+   * Number of file entries that are read per block, and also the number of blocks that are cached.
+   */
   private static final int BLOCK = 32;
 
   private static final int MAX_LINE_SIZE = MAX_ITEM_SIZE + (64 << 10);
@@ -84,18 +88,24 @@ public final class ChildList {
           .build();
 
   private final Content list;
-  private final WorkType usualType;
+  private final WorkType defaultType;
   private final InputStream in;
   private final byte @Nullable [] common;
   private long offset;
   private int allFiles;
 
-  /** Where each block begins in the text of the files; empty until a file is needed. */
+  /**
+   * The byte offset of each block in the serialized file list. Computed when a file is first
+   * needed.
+   */
   private final List<Long> blockStarts = new ArrayList<>();
 
   private final Map<Integer, List<FileEntry>> blocks = new BoundedMap<>(BLOCK);
 
-  /** These are all that a handler may say, so it can never name another job, a key or a webhook. */
+  /**
+   * One line of the list. A handler can set only these fields, so it cannot refer to another job, a
+   * key or a webhook.
+   */
   private record Line(
       @Nullable String type,
       @Nullable JsonNode payload,
@@ -118,7 +128,7 @@ public final class ChildList {
 
   private record Need(String attribute, Comparison is, String value) {}
 
-  /** Says what is wrong with an entry. */
+  /** Thrown if an entry is invalid. The message describes the problem. */
   public static final class MalformedListException extends IOException {
     MalformedListException(String detail) {
       super(detail);
@@ -126,12 +136,12 @@ public final class ChildList {
   }
 
   /**
-   * @param usualType the work type for entries that name none
+   * @param defaultType the default work type for entries that do not specify one
    * @param from the position at which to start reading: 0, or an earlier {@link #offset}
    */
-  public ChildList(Content list, WorkType usualType, long from) throws IOException {
+  public ChildList(Content list, WorkType defaultType, long from) throws IOException {
     this.list = list;
-    this.usualType = usualType;
+    this.defaultType = defaultType;
     this.in = new BufferedInputStream(list.bytes().stream());
     this.common = list.mediaType().equals(ListTypes.COMMON_ITEMS) ? readLine() : null;
     skip(Math.max(0, from - offset));
@@ -150,21 +160,22 @@ public final class ChildList {
     }
     if (!ListTypes.isChildren(list.mediaType())) {
       return new Child(
-          usualType,
+          defaultType,
           Content.of(Content.JSON, common == null ? line : CommonMembers.join(common, line)),
           JobOptions.DEFAULTS);
     }
     try {
       Line entry = JSON.readValue(line, Line.class);
       return new Child(
-          entry.type() == null ? usualType : new WorkType(entry.type()),
+          entry.type() == null ? defaultType : new WorkType(entry.type()),
           payload(entry),
           options(entry),
           Objects.equals(entry.last(), true),
           entry.resultsIn());
     } catch (UnrecognizedPropertyException unknown) {
       throw new MalformedListException(
-          "has the member %s, which a child cannot have".formatted(unknown.getPropertyName()));
+          "has the member %s, which is not allowed for a child"
+              .formatted(unknown.getPropertyName()));
     } catch (HeapBudget.NoMemoryException busy) {
       throw busy;
     } catch (UncheckedIOException unreadable) {
@@ -208,7 +219,7 @@ public final class ChildList {
     allFiles += entry.files().size();
     if (entry.files().size() > MAX_CHILD_FILES || allFiles > MAX_ALL_FILES) {
       throw new MalformedListException(
-          "has more than %s files, or %s with the entries before it"
+          "exceeds the limit of %s files per entry or %s files per list"
               .formatted(MAX_CHILD_FILES, MAX_ALL_FILES));
     }
     List<FileEntry> files = new ArrayList<>();
@@ -231,7 +242,8 @@ public final class ChildList {
                 index / BLOCK,
                 it -> list.files().streamFrom(blockStarts.get(it)).limit(BLOCK).toList());
     if (Math.floorMod(index, BLOCK) >= block.size()) {
-      throw new MalformedListException("names the file %s, which its list lacks".formatted(index));
+      throw new MalformedListException(
+          "refers to file %s, which is not in the list".formatted(index));
     }
     return block.get(index % BLOCK);
   }
@@ -256,7 +268,7 @@ public final class ChildList {
     long size = entry.size();
     String mediaType = Objects.requireNonNullElse(entry.mediaType(), Content.BINARY);
     if (size < 0 || size > list.bytes().size() - offset || !mediaType.matches("[ -~]+")) {
-      throw new MalformedListException("has a wrong size or mediaType");
+      throw new MalformedListException("has an invalid size or mediaType");
     }
     Bytes bytes = list.bytes().slice(offset, offset + size);
     if (bytes.isLarge()) {
@@ -267,7 +279,8 @@ public final class ChildList {
     }
     Content payload = Content.of(ListTypes.plainMediaType(mediaType), Blob.of(bytes));
     if (payload.isJson() && !JoinedResults.isWellFormed(bytes)) {
-      throw new MalformedListException("has a payload that is not the JSON that it claims to be");
+      throw new MalformedListException(
+          "has a payload that is declared as JSON but is not valid JSON");
     }
     return payload;
   }
@@ -305,12 +318,12 @@ public final class ChildList {
                 it ->
                     new Requirement(
                         it.attribute(),
-                        Objects.requireNonNull(it.is(), "a requirement needs the member is"),
+                        Objects.requireNonNull(it.is(), "a requirement needs the member 'is'"),
                         it.value()))
             .toList();
   }
 
-  /** Makes a list on the heap. The files stay where they are. */
+  /** Serializes children into an in-memory list. Their files are referenced, not copied. */
   public static Content of(List<Child> children) {
     ByteArrayOutputStream lines = new ByteArrayOutputStream();
     List<FileEntry> files = new ArrayList<>();

@@ -10,28 +10,31 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Port: what the store needs from its peer to make children and to end parents. Safe for use by
- * many threads.
+ * The callbacks that the store uses to create child jobs and to finish their parents. Thread-safe.
  */
 public interface ChildPolicy {
-  /** Why a parent may not have this child, as the rest of a sentence; empty if it may. */
+  /**
+   * Validates a child. Returns the problem as a sentence fragment whose subject is the child, or
+   * empty if it is valid.
+   */
   Optional<String> refusal(Job parent, Child child);
 
   /**
-   * The submission of a child that was not refused, with a new id and with all that it inherits.
+   * Creates the submission entry for an accepted child, with a new id and the options inherited
+   * from its parent.
    */
   JobEvent.Submitted entry(JobSpec parent, Child child);
 
   WorkCatalog catalog();
 
-  /** The most bytes that the lists of one tree may have together. */
+  /** Maximum total size of all child lists in one tree, in bytes. */
   long maxTreeBytes();
 
-  /** Reports children that are in the store now. */
+  /** Called after children have been stored. */
   void stored(List<JobEvent.Submitted> children);
 
   /**
-   * Reports a parent whose outcome is stored.
+   * Called after a parent's outcome has been stored.
    *
    * @param signed the parent's outcome with its worker's signature; null if this peer cannot
    *     broadcast it

@@ -30,14 +30,17 @@ import tools.jackson.core.TokenStreamContext;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Brings the files of a value and their places in its JSON together. */
+/**
+ * Maps the files attached to a payload or result to their places in its JSON. A file's
+ * <em>place</em> is a JSON Pointer to a null placeholder.
+ */
 public final class FilePlaces {
   private FilePlaces() {}
 
   /**
-   * Checks that each file has a null of its own in the body, unless that is a list of children.
+   * Checks that each file has its own null placeholder in the JSON body. Child lists are exempt.
    *
-   * @throws IllegalArgumentException if one has not
+   * @throws IllegalArgumentException if a file has no placeholder
    */
   public static void check(Content value) throws IOException {
     value.files().verify();
@@ -50,16 +53,17 @@ public final class FilePlaces {
     }
   }
 
-  /** Puts the files of one value on the disk, and returns their absolute paths in order. */
+  /** Writes the files of a payload or result to disk, and returns their absolute paths in order. */
   @FunctionalInterface
   public interface Destination {
     List<Path> layOut(List<FileEntry> files) throws IOException;
   }
 
   /**
-   * Saves the files of a value, and writes its JSON with their absolute paths in their places.
+   * Saves a value's files, and writes its JSON with each placeholder replaced by the file's
+   * absolute path.
    *
-   * @throws IllegalArgumentException if a file has no place
+   * @throws IllegalArgumentException if a file has no placeholder
    */
   public static Set<String> save(Content value, Destination destination, OutputStream json)
       throws IOException {
@@ -76,10 +80,10 @@ public final class FilePlaces {
   }
 
   /**
-   * Writes the JSON of a value with a link in the place of each file. All links are held in memory
-   * meanwhile.
+   * Writes a value's JSON with each file's placeholder replaced by a link. All links are held in
+   * memory while writing.
    *
-   * @throws IllegalArgumentException if a file has no place
+   * @throws IllegalArgumentException if a file has no placeholder
    */
   public static void link(Content value, Function<FileEntry, String> linkTo, OutputStream json)
       throws IOException {
@@ -88,7 +92,10 @@ public final class FilePlaces {
     fill(value, links, json);
   }
 
-  /** In the locale C, which containers often have, the text of a path can only be ASCII. */
+  /**
+   * Replaces non-ASCII characters in a file name if the platform rejects them, as it does in the C
+   * locale that many containers use.
+   */
   private static FileEntry withUsableName(FileEntry file) {
     try {
       var _ = Path.of(file.name());
@@ -100,11 +107,14 @@ public final class FilePlaces {
 
   private static void put(Map<String, String> places, FileEntry file, String text) {
     if (places.put(file.place(), text) != null) {
-      throw new IllegalArgumentException("two files have the place " + file.place());
+      throw new IllegalArgumentException("two files have the same JSON Pointer " + file.place());
     }
   }
 
-  /** Copies the body as it is, apart from the nulls at these places, which become these strings. */
+  /**
+   * Copies the JSON body verbatim, except that the null at each pointer in {@code places} is
+   * replaced by the mapped string.
+   */
   private static void fill(Content value, Map<String, String> places, OutputStream out)
       throws IOException {
     Reader source = new InputStreamReader(value.bytes().stream(), UTF_8);
@@ -130,17 +140,18 @@ public final class FilePlaces {
     }
     if (!places.isEmpty()) {
       throw new IllegalArgumentException(
-          "the JSON has no null for the file at " + places.keySet().iterator().next());
+          "the JSON has no null placeholder for the file at " + places.keySet().iterator().next());
     }
     source.transferTo(target);
     target.flush();
   }
 
   /**
-   * Advances to the next null, and returns whether there is one. It skips what is too deep to be a
-   * place, since a hostile body could have millions of nulls with a pointer of megabytes each.
+   * Advances to the next null, and returns false if there is none. Skips containers whose pointer
+   * exceeds the length limit, because a malicious body could contain millions of nulls with
+   * pointers of several megabytes each.
    *
-   * @param containers the places of the open objects and arrays, the innermost first
+   * @param containers the JSON Pointers of the enclosing objects and arrays, innermost first
    */
   private static boolean skipToNull(JsonParser parser, Deque<String> containers) {
     JsonToken token;
@@ -159,7 +170,7 @@ public final class FilePlaces {
     return token != null;
   }
 
-  /** The place of the current value in the innermost container. */
+  /** Returns the JSON Pointer of the current value. */
   private static String placeIn(TokenStreamContext innermost, Deque<String> containers) {
     if (innermost.inRoot()) {
       return "";
@@ -170,8 +181,8 @@ public final class FilePlaces {
   }
 
   /**
-   * Turns a plain form with nothing but one file into that file, whatever its field is called. Any
-   * other content is returned as it is.
+   * Unwraps a form whose only field is a single file, regardless of the field's name. Any other
+   * content is returned unchanged.
    */
   public static Content unwrapLoneFile(Content content) {
     if (!content.mediaType().equals(Content.FIELDS) || content.bytes().isLarge()) {

@@ -11,18 +11,18 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Port: what clients read of parents and their children. Its methods wait for the store. */
+/** Read access to parent jobs and their children. Methods block on the store. */
 public interface JobTrees {
-  /** The most jobs below the root of a tree, last steps aside. */
+  /** Maximum number of descendants in a tree, not counting last steps. */
   int MAX_JOBS = 100_000;
 
   /**
-   * The children of one parent, without its last step.
+   * Statistics about a parent's children, excluding its last step.
    *
    * @param total the number of children, or 0 until the list has been checked
    * @param lastStep the id of the last step, or null until it has been created
-   * @param firstFailed the child or last step whose failure becomes that of the parent
-   * @param codeVersions for each type, how many children have ended with each version of the code
+   * @param firstFailed the child or last step whose failure caused the parent to fail
+   * @param codeVersions the number of finished children, by work type and code version
    */
   record Counts(
       int total,
@@ -41,7 +41,7 @@ public interface JobTrees {
   }
 
   /**
-   * What tells a child from its siblings.
+   * The details that distinguish a child from its siblings.
    *
    * @param number the child's position in its parent's list, from 1
    * @param files the names of its first few files
@@ -54,30 +54,40 @@ public interface JobTrees {
    * @param place the child's position in its parent's list, from 1
    * @param sequence the child's position in the order of completion, from 1
    * @param failure the child's failure, or null if it has succeeded
-   * @param result a function that reads the result of a success
+   * @param result supplies the child's result if it succeeded
    */
   record Ended(
       JobId job, int place, int sequence, @Nullable Failure failure, Supplier<Content> result) {}
 
   Counts counts(JobId parent);
 
-  /** Describes a child; empty for any other job. */
+  /** Describes a child job, or returns empty if the job is not a child. */
   Optional<Part> partOf(JobSpec child);
 
-  /** The names of the first files in the payload of any job, as a {@link Part} has them. */
+  /**
+   * Returns the names of the first few files in a job's payload, in the same form as in a {@link
+   * Part}.
+   */
   List<String> payloadFilesOf(JobId job);
 
   /**
-   * The next few children that have ended after the one with this sequence number, which may be 0.
+   * Returns the next page of finished children, in completion order, after the given sequence
+   * number. Pass 0 to start at the beginning.
    */
   List<Ended> endedAfter(JobId parent, int sequence);
 
-  /** The sequence number of the child at a place; 0 if that has not ended. */
+  /**
+   * Returns the completion sequence number of the child at the given position, or 0 if it has not
+   * finished.
+   */
   int sequenceOf(JobId parent, int place);
 
   /** The first child or last step that has not ended. */
   Optional<JobId> firstUnfinished(JobId parent);
 
-  /** Why the latest step of a parent has failed, which it keeps trying. */
+  /**
+   * Returns the reason why the store's last attempt to advance a parent failed, if any. Such
+   * attempts are retried automatically.
+   */
   Optional<WaitReason.Cause> obstacle(JobId parent);
 }

@@ -21,12 +21,11 @@ import tools.jackson.core.JsonToken;
 import tools.jackson.core.exc.JacksonIOException;
 
 /**
- * Writes the results of a parent's children, in order, as one array of any size. Their bodies are
- * streamed, and of their files only the entries are copied. A result that is not JSON becomes a
- * file.
+ * Joins the results of a parent's children, in order, into one JSON array of any size. Bodies are
+ * streamed, and files are referenced rather than copied. A result that is not JSON becomes a file.
  *
- * <p>If the last step has further arguments, the array is one member of that object, as in {@code
- * {"texts":[…],"lang":"eng"}}. Not thread-safe.
+ * <p>If the last step has additional arguments, the array becomes a property of that object, as in
+ * {@code {"texts":[…],"lang":"eng"}}. Not thread-safe.
  */
 public final class JoinedResults implements AutoCloseable {
   private final FileFolder.Scope scope;
@@ -37,7 +36,8 @@ public final class JoinedResults implements AutoCloseable {
   private int count;
 
   /**
-   * @param member the name that the array gets among further arguments; absent if there are none
+   * @param member the property name for the array within the additional arguments, or null if there
+   *     are none
    */
   public JoinedResults(FileFolder.Scope scope, @Nullable String member) throws IOException {
     this.scope = scope;
@@ -49,8 +49,8 @@ public final class JoinedResults implements AutoCloseable {
   }
 
   /**
-   * Whether the body of a result can stand within other JSON. A worker could send {@code 1,2},
-   * which would shift all later results.
+   * Whether a result's body is exactly one JSON value, and so can be embedded safely. A worker
+   * could otherwise send {@code 1,2}, which would shift all later results.
    */
   public static boolean isValue(Content result) throws IOException {
     return result.isJson() && !result.files().isLone() && isWellFormed(result.bytes());
@@ -70,8 +70,8 @@ public final class JoinedResults implements AutoCloseable {
   }
 
   /**
-   * Whether a content can be the further arguments of a last step: a JSON object without leading
-   * space.
+   * Whether the content is valid as a last step's additional arguments: a JSON object without
+   * leading whitespace.
    */
   public static boolean areArguments(Content content) throws IOException {
     return content.isJson() && content.body().bytes().stream().read() == '{';
@@ -80,7 +80,8 @@ public final class JoinedResults implements AutoCloseable {
   /**
    * Appends a result.
    *
-   * @throws IllegalArgumentException if the results have more files than a value may have
+   * @throws IllegalArgumentException if the results together exceed the limit on the number of
+   *     files
    */
   public void add(Content result) throws IOException {
     write(count == 0 ? "" : ",");
@@ -94,7 +95,8 @@ public final class JoinedResults implements AutoCloseable {
     if (result.files().isLone()) {
       addFiles(place, result);
     } else {
-      // A large body is in the store already, but a small one is only in its row.
+      // A large body is already stored as a blob. A small one is inline in its database row, so
+      // write it to a file.
       Blob blob =
           result.bytes().isLarge()
               ? result.body()
@@ -110,9 +112,11 @@ public final class JoinedResults implements AutoCloseable {
   }
 
   /**
-   * Returns the whole, for the store that has the results. Only its new blobs are in the scope.
+   * Completes and returns the joined content. The content can be used only with the store that
+   * holds the children's results, because their files are not copied into the scope.
    *
-   * @param arguments the further arguments, used only if the array is a member
+   * @param arguments the last step's additional arguments, used only if the array is a property of
+   *     them
    */
   public Content finish(Content arguments) throws IOException {
     write("]");
@@ -124,11 +128,11 @@ public final class JoinedResults implements AutoCloseable {
   }
 
   /**
-   * Writes the rest of the object. It leaves out the null that a record has in the place of the
-   * results.
+   * Writes the remaining properties of the arguments. Skips the property that receives the results,
+   * because a serialized record includes it with a null value.
    */
   private void writeOthers(Bytes arguments, String results) throws IOException {
-    // The second parser finds the bytes of each member, since in ISO 8859-1 a character is a byte.
+    // The second parser provides byte offsets, because ISO 8859-1 has one byte per character.
     try (JsonParser names = JsonText.parser(arguments, UTF_8);
         JsonParser offsets = JsonText.parser(arguments, ISO_8859_1)) {
       for (next(names, offsets); next(names, offsets) != JsonToken.END_OBJECT; ) {
@@ -155,7 +159,7 @@ public final class JoinedResults implements AutoCloseable {
     return one.nextToken();
   }
 
-  /** Whether the further arguments of a last step have a value that the results would replace. */
+  /** Whether the results would overwrite a value in the last step's additional arguments. */
   public static boolean wouldReplace(Content arguments, String member) {
     String place = FileEntry.placeOf(member);
     return JsonText.members(arguments.bytes(), Set.of(member)).containsKey(member)

@@ -7,23 +7,27 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Port: decides which split jobs continue while disk space is short. The defaults hold back no job.
- * The methods may wait for the store. Safe for use by many threads.
+ * Decides which job trees may proceed while disk space is low. The default implementation holds
+ * back no job. Methods may block on the store. Thread-safe.
  */
 public interface TreeOrder {
   TreeOrder NONE = new TreeOrder() {};
 
   /**
-   * Why a split job waits for disk space.
+   * Why a split job is waiting for disk space.
    *
-   * @param older the root of the tree that goes first, if that is another tree
+   * @param older the root of another tree that takes precedence, or null if there is none
    */
   record Wait(Cause cause, @Nullable JobId older) {}
 
-  /** Notes that a job has returned a list of children whose files have this size in bytes. */
+  /**
+   * Records that a job has returned a list of children whose files total the given number of bytes.
+   */
   default void splits(JobSpec job, long bytes) {}
 
-  /** Whether a job is a child, or is expected to split because others of its type have. */
+  /**
+   * Whether a job is a child, or is expected to split because other jobs of its type have done so.
+   */
   default boolean isOfTree(JobSpec job) {
     return job.parent() != null;
   }
@@ -31,26 +35,29 @@ public interface TreeOrder {
   /**
    * Whether a list of children, or the result of a child, may be stored.
    *
-   * @param bytes the size of its new files, which are on the disk or were promised space there
+   * @param bytes the size of its new files, which are already on disk or have space reserved
    */
   default boolean admits(JobSpec job, boolean isList, long bytes) {
     return true;
   }
 
   /**
-   * Notes that such a result was not admitted or did not fit, and returns what its job waits for.
-   * Call it while the result still has its space. Only {@code DISK_FULL} may fail the tree.
+   * Records that a child list or a child's result was rejected or did not fit on the disk, and
+   * returns the job's wait reason. Must be called before the result's space is released. The tree
+   * may be failed only if the returned cause is {@code DISK_FULL}.
    */
   default Cause refused(JobSpec job, boolean isList, long bytes) {
     return Cause.DISK_FULL;
   }
 
-  /** Like {@link #refused}, for a run on this peer that has filled the disk, and was deleted. */
+  /**
+   * Like {@link #refused}, for a local run that filled the disk and whose files have been deleted.
+   */
   default Cause ranOutOfSpace(JobSpec job) {
     return Cause.DISK_FULL;
   }
 
-  /** Why a job that has no worker, or whose result waits, lacks space; empty if it does not. */
+  /** Returns why a job or its result is waiting for disk space, or empty if it is not. */
   default Optional<Wait> waitOf(JobSpec job) {
     return Optional.empty();
   }

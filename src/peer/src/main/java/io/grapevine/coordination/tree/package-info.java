@@ -1,6 +1,6 @@
 /**
- * Jobs that split into children: the format of a list of children, the joining of their results,
- * and the ports that the store implements for them.
+ * Jobs that split into children: the format of child lists, the joining of their results, and the
+ * related storage interfaces.
  */
 @NullMarked
 package io.grapevine.coordination.tree;

@@ -25,8 +25,8 @@ import java.time.InstantSource;
 import java.util.List;
 
 /**
- * Reads the ledger of another peer and appends new outcomes to the local ledger. It checks the
- * requesters' signatures and relies on neither order nor completeness.
+ * Reads the ledger of another peer and appends new outcomes to the local ledger. It verifies the
+ * requesters' signatures, and does not assume that the remote ledger is ordered or complete.
  */
 final class LedgerClient {
   /** The maximum number of pages that one fetch reads from a peer. */
@@ -41,7 +41,7 @@ final class LedgerClient {
   private final Duration limit;
 
   /**
-   * @param limit the longest time for all answers of one peer
+   * @param limit the overall timeout for reading one peer's ledger
    */
   LedgerClient(PeerNetwork network, OutcomeLedger ledger, InstantSource clock, Duration limit) {
     this.network = network;
@@ -51,7 +51,7 @@ final class LedgerClient {
   }
 
   /**
-   * Fetches the outcomes that a peer has received lately.
+   * Fetches the outcomes that a peer has received recently.
    *
    * @param age how far back to fetch
    * @return the number of outcomes in new envelopes, including outcomes that were already known
@@ -62,7 +62,7 @@ final class LedgerClient {
   int fetch(PeerId peer, Duration age) throws IOException {
     long deadline = System.nanoTime() + limit.toNanos();
     try (Stream stream = network.host().open(peer, List.of(Topics.LEDGER_PROTOCOL), DIAL_LIMIT)) {
-      // Use an overall deadline. With only a read timeout, the peer could trickle bytes for ever.
+      // Use an overall deadline. With only a read timeout, the peer could trickle bytes forever.
       InputStream input =
           new DeadlineInput(
               stream.input(),
@@ -80,14 +80,14 @@ final class LedgerClient {
         }
         request = LedgerRequest.newBuilder().setFrom(answer.getNext()).build();
       }
-      throw new MalformedException("the ledger has no end");
+      throw new MalformedException("the ledger has too many pages");
     }
   }
 
   /**
-   * Decodes an answer, but not its envelopes.
+   * Decodes a response without opening its envelopes.
    *
-   * @param from the entry that was asked for
+   * @param from the number of the first requested entry
    */
   static LedgerAnswer decode(byte[] frame, long from) throws MalformedException {
     LedgerAnswer answer = WireFields.parse(LedgerAnswer.parser(), frame);

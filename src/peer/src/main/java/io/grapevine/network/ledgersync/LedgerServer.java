@@ -18,13 +18,13 @@ import java.util.function.Predicate;
 
 /** Serves the ledger of this peer to others, page by page. */
 final class LedgerServer {
-  /** Longest request, in bytes. */
+  /** Maximum request size, in bytes. */
   static final int MAX_REQUEST = 64;
 
-  /** Longest answer, in bytes. */
+  /** Maximum response size, in bytes. */
   static final int MAX_ANSWER = 256 << 10;
 
-  /** The maximum number of envelopes in one answer. */
+  /** The maximum number of envelopes in one response. */
   static final int MAX_ENVELOPES = 256;
 
   private static final int MAX_ENVELOPE_BYTES = MAX_ANSWER - (16 << 10);
@@ -60,7 +60,7 @@ final class LedgerServer {
 
   LedgerAnswer answer(byte[] frame) throws MalformedException {
     LedgerRequest request = WireFields.parse(LedgerRequest.parser(), frame);
-    WireFields.require(request.getFrom() >= 0, "a number of an entry is below 2^63");
+    WireFields.require(request.getFrom() >= 0, "an entry number must be below 2^63");
     LedgerAnswer.Builder answer = LedgerAnswer.newBuilder();
     ledger
         .envelopes(start(request), MAX_ENVELOPES, MAX_ENVELOPE_BYTES)

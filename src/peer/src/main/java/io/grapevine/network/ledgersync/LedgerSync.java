@@ -30,9 +30,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Fetches outcomes that gossip did not deliver from connected peers, and serves the local ledger to
- * them. It does so after the start, after a time without connections, and every few minutes. A peer
- * may have missed the same outcomes or withhold some, so several are asked. A peer that sends a
- * forged envelope is not asked again before a restart.
+ * them. A sync runs at startup, after reconnecting, and every few minutes. Several peers are
+ * queried, because one peer may have missed the same outcomes or may withhold some. A peer that
+ * sends a forged envelope is not queried again until this peer restarts.
  */
 public final class LedgerSync implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LedgerSync.class);
@@ -46,10 +46,10 @@ public final class LedgerSync implements AutoCloseable {
 
   private static final Duration MAX_WINDOW = Duration.ofMinutes(5);
 
-  /** Peers that have to answer for one window. */
+  /** Number of peers that must respond for a sync window to be complete. */
   private static final int ANSWERS_WANTED = 3;
 
-  /** Longest time for one peer. */
+  /** The overall timeout for reading one peer's ledger. */
   private static final Duration READ_LIMIT = Duration.ofMinutes(1);
 
   /** A safety margin for clock skew and gossip delays. */
@@ -58,10 +58,10 @@ public final class LedgerSync implements AutoCloseable {
   /** How far back a peer with an empty ledger fetches. */
   private static final Duration FIRST_WINDOW = Duration.ofDays(1);
 
-  /** Time after which a peer that failed is asked again. */
+  /** The delay before retrying a peer after a failed fetch. */
   private static final Duration RETRY_AFTER = Duration.ofSeconds(30);
 
-  /** Peers that are asked for one window, at most. */
+  /** Maximum number of peers queried per sync window. */
   private static final int MAX_ASKED = 1_000;
 
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(2);
@@ -83,9 +83,7 @@ public final class LedgerSync implements AutoCloseable {
   private Window window;
   private boolean disconnected = true;
 
-  /**
-   * A time in which this peer may have missed outcomes, and the peers that it has asked for them.
-   */
+  /** A period in which this peer may have missed outcomes, and the peers queried for it so far. */
   private static final class Window {
     /** No outcome before this time was missed. */
     private final Instant since;
@@ -101,8 +99,8 @@ public final class LedgerSync implements AutoCloseable {
     }
 
     /**
-     * Returns the next window. If no peer has answered for this one, the next covers its period
-     * too.
+     * Returns the next window. If no peer responded during this window, the next one also covers
+     * this window's period.
      */
     Window next(Instant now) {
       return new Window(answers > 0 ? openedAt : since, now);
@@ -157,7 +155,7 @@ public final class LedgerSync implements AutoCloseable {
   /**
    * Starts serving the ledger and fetching missed outcomes.
    *
-   * @param clock the clock that gives the times of the ledger's entries
+   * @param clock the clock used to timestamp ledger entries
    */
   public static LedgerSync start(
       PeerNetwork network,
@@ -180,7 +178,7 @@ public final class LedgerSync implements AutoCloseable {
     }
   }
 
-  /** Waits for the next tick or a change of the connections; false if this is closed. */
+  /** Waits for the next tick or a connection change. Returns false once closed. */
   private boolean awaitTick() throws InterruptedException {
     boolean hasChanged = changes.tryAcquire(tick.toMillis(), TimeUnit.MILLISECONDS);
     return !closed.await(hasChanged ? SETTLING.toMillis() : 0, TimeUnit.MILLISECONDS);
@@ -224,11 +222,11 @@ public final class LedgerSync implements AutoCloseable {
       window.notBefore.put(peer, Instant.MAX);
       observer.outcomesFetched(outcomes);
     } catch (MalformedException forged) {
-      LOG.warn("Peer {} sends a malformed ledger and is not asked again", peer, forged);
+      LOG.warn("Peer {} sent a malformed ledger and will not be queried again", peer, forged);
       observer.streamMalformed(Topics.LEDGER_PROTOCOL);
       forgers.add(peer);
     } catch (IOException unreachable) {
-      LOG.debug("Peer {} could not be asked for missed outcomes", peer, unreachable);
+      LOG.debug("Peer {} could not be queried for missed outcomes", peer, unreachable);
       window.notBefore.put(peer, wall.instant().plus(RETRY_AFTER));
     }
   }

@@ -12,7 +12,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** An instance of an application, whose database has the founder's key. */
+/** Membership for an instance of an application, whose database holds the founder's key. */
 final class ApplicationMembership extends DelegateMembership {
   ApplicationMembership(KeyPair founder, MembershipStore store, InstantSource clock)
       throws IOException {
@@ -24,7 +24,10 @@ final class ApplicationMembership extends DelegateMembership {
     return true;
   }
 
-  /** Only the store counts, since a former instance still knows the founder's key. */
+  /**
+   * Ignores the received membership statements and rereads the store instead. A former instance
+   * still has the founder's key, so it could have forged them.
+   */
   @Override
   void merge(List<Statement> statements) {
     refresh();
@@ -52,8 +55,7 @@ final class ApplicationMembership extends DelegateMembership {
   private static void requireTypes(List<WorkType> types) throws MembershipException {
     if (types.isEmpty()) {
       throw new MembershipException(
-          "Only the instances of an application are its full members. Name the types of the"
-              + " worker.");
+          "An application cannot give a worker full rights. Specify the worker's work types.");
     }
   }
 }

@@ -6,18 +6,18 @@ import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;
 
-/** A peer of a cluster, which derives the founder's key from a {@link ClusterSecret}. */
+/** Membership for a cluster peer, which derives the founder's key from a {@link ClusterSecret}. */
 final class ClusterMembership extends DelegateMembership {
   ClusterMembership(ClusterSecret secret, MembershipStore store, InstantSource clock)
       throws IOException {
     super(secret.founder(), store, clock);
   }
 
-  /** The address of a container is of no use outside its cluster. */
+  /** Always fails, because a container's address is not reachable from outside its cluster. */
   @Override
   List<Multiaddr> defaultOutsideAddresses() throws MembershipException {
     throw new MembershipException(
-        "This cluster does not know at which address other machines reach it. Set"
+        "This cluster has no external address to put in an invitation. Set"
             + " joinService.enabled and joinService.host with Helm, GRAPEVINE_JOIN_HOST with"
             + " Compose, or else grapevine.network.outside-addresses.");
   }

@@ -10,20 +10,22 @@ import io.grapevine.membership.MemberList;
 import java.util.List;
 
 /**
- * The secret that the peers of a cluster share. Each derives the same network from it, and so can
- * act for the founder without asking any other. {@code docs/develop/clusters.md} has the design.
+ * The secret shared by the peers of a cluster. Each peer derives the same network key and founder
+ * key from it, so it can act for the founder without coordination. See {@code
+ * docs/develop/clusters.md} for the design.
  */
 public final class ClusterSecret {
 
   /**
-   * An invited machine knows a value that is derived from the secret, and could guess a short one.
+   * Minimum secret length. Invited machines know a key derived from the secret, and could
+   * brute-force a short secret.
    */
   private static final int MIN_LENGTH = 32;
 
   private final byte[] bytes;
 
   /**
-   * @param text any random text; white space around it is ignored
+   * @param text a random string; surrounding whitespace is ignored
    * @throws MalformedException if it has fewer than {@value #MIN_LENGTH} characters
    */
   public ClusterSecret(String text) throws MalformedException {
@@ -33,12 +35,12 @@ public final class ClusterSecret {
     bytes = text.strip().getBytes(UTF_8);
   }
 
-  /** The key that invitations hold. It does not reveal the secret. */
+  /** Returns the network key, which is included in invitations. It does not reveal the secret. */
   public PreSharedKey networkKey() throws MalformedException {
     return PreSharedKey.of(derive("network key").toBytes());
   }
 
-  /** The first state of the network, for a {@link MembershipStore}. */
+  /** Returns the initial network state, encoded for a {@link MembershipStore}. */
   public byte[] firstState() throws MalformedException {
     return MembershipFile.format(
         NetworkState.of(

@@ -12,8 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A peer that shares one list with the others on its store. All of them sign with the founder's
- * key, and each shows other peers a statement that makes it a delegate of that founder.
+ * Membership for peers that share one member list through a common store. They all sign with the
+ * founder's key, and each shows other peers a signed statement to prove that it acts for the
+ * founder, as a <em>delegate</em>.
  */
 abstract sealed class DelegateMembership extends ListedMembership
     permits ApplicationMembership, ClusterMembership {
@@ -21,7 +22,7 @@ abstract sealed class DelegateMembership extends ListedMembership
 
   private final MembershipStore store;
 
-  /** The state that {@link #refresh} has read last. */
+  /** The state that {@link #refresh} read most recently. */
   private byte[] refreshed = new byte[0];
 
   DelegateMembership(KeyPair founder, MembershipStore store, InstantSource clock)
@@ -46,13 +47,15 @@ abstract sealed class DelegateMembership extends ListedMembership
         refreshed = stored;
       }
     } catch (IOException unreadable) {
-      LOG.debug("The members stay as they are until the store can be read", unreadable);
+      LOG.debug(
+          "Failed to read the member list from the store; keeping the current list", unreadable);
     }
   }
 
   @Override
   public void appoint(PeerId peer) throws MembershipException {
     throw new MembershipException(
-        "Only the own peers of an application or a cluster are its administrators.");
+        "Administrators cannot be appointed here. Only the application's or cluster's own peers can"
+            + " be administrators.");
   }
 }

@@ -23,12 +23,12 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Makes and redeems the invitations of an administrator. Callers hold the membership's lock. */
+/** Creates and redeems an administrator's invitations. Callers must hold the membership's lock. */
 final class Invitations {
   private static final Logger LOG = LoggerFactory.getLogger(Invitations.class);
   private static final Duration INVITATION_LIFE = Duration.ofDays(1);
 
-  /** Most open invitations. A further one invalidates the oldest. */
+  /** Maximum number of open invitations. Creating another one invalidates the oldest. */
   static final int MAX_INVITATIONS = 100;
 
   private final ListedMembership membership;
@@ -46,8 +46,9 @@ final class Invitations {
   }
 
   /**
-   * Admits a pool unless it exists. Its secret is derived from this administrator's key and the
-   * nonce of its first admission, so the invitation can be made again with new addresses.
+   * Returns a pool's ticket, admitting the pool first if it is new. The secret is derived from this
+   * administrator's key and the nonce of the pool's first admission, so the invitation can be
+   * reissued with new addresses.
    */
   private Invitation.Ticket poolTicket(MemberList list, Rights rights) throws MembershipException {
     Function<Digest, Invitation.Ticket> derive =
@@ -71,16 +72,16 @@ final class Invitations {
         .orElseThrow(
             () ->
                 new MembershipException(
-                    "The pool %s exists. To see its invitation again, name its current rights on the machine that made it. To change them, use grapevine allow."
+                    "The pool %s already exists. To see its invitation again, run invite with the pool's current rights on the machine that created it. To change its rights, use grapevine allow."
                         .formatted(rights.pool())));
   }
 
-  /** Makes the secret of an invitation, and stores its digest. */
+  /** Generates the secret of a single-use invitation, and stores its digest. */
   private Invitation.Ticket machineTicket(MemberList list, Rights rights)
       throws MembershipException {
     Digest secret = random();
     Invitation.Ticket ticket = new Invitation.Ticket(list.id(), secret, false);
-    // Fails here, and not at the new machine, if the list has no room.
+    // Dry run, so that a full member list fails here rather than on the invited machine.
     var _ = list.admit(identity, ticket.poolKey().peerId(), rights, random());
     Map<Digest, OpenInvitation> open = new HashMap<>();
     membership.state().invitations().entrySet().stream()
@@ -96,8 +97,8 @@ final class Invitations {
   }
 
   /**
-   * Shows that a peer has an invitation. It is of no use to any other peer, so a newcomer may send
-   * it before it knows who has answered.
+   * Computes the proof that a peer holds an invitation. The proof is bound to the peer's id, so a
+   * joining peer can safely send it before it knows who it is connected to.
    *
    * @param invitation the digest of the secret
    */
@@ -106,8 +107,9 @@ final class Invitations {
   }
 
   /**
-   * Admits the peer that shows an invitation. The list itself records the use, so an invitation
-   * stays used when this peer is restored from a backup and gets the list from the others.
+   * Admits a peer that presents a valid invitation. The use is recorded in the member list, so the
+   * invitation stays used even if this peer is restored from a backup and syncs the list from other
+   * members.
    *
    * @param proof the proof of the invitation; see {@link #proof}
    */
@@ -120,7 +122,8 @@ final class Invitations {
             .filter(known -> proof(known, peer).equals(proof))
             .findAny()
             .orElse(null);
-    // An admission under a pool's key would replace the pool's, and hold for all its machines.
+    // Refuse a peer that uses a pool's own key. Admitting it would replace the pool's admission,
+    // and change the rights of all its machines.
     if (invitation == null || list.wasPool(peer)) {
       return MemberVerdict.MEMBER_VERDICT_INVITATION_EXPIRED;
     }

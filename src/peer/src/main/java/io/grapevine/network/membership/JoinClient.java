@@ -28,7 +28,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Redeems an invitation at the machine that made it, before the peer of this machine starts. */
+/** Redeems an invitation with the machine that issued it. Runs before the local peer starts. */
 public final class JoinClient {
   private static final Duration LIMIT = Duration.ofSeconds(20);
 
@@ -38,9 +38,9 @@ public final class JoinClient {
   private JoinClient() {}
 
   /**
-   * Replaces the network in a file by that of an invitation. If this machine is a member of that
-   * network already, it keeps what it knows and learns the current addresses of the inviter. The
-   * file stays as it is on a failure.
+   * Joins the invitation's network, replacing the network stored in the file. If this machine is
+   * already a member, it retains its state and updates the inviter's addresses. On failure, the
+   * file is unchanged.
    *
    * @throws MembershipException if the inviter refuses, or another peer answers
    * @throws DialException if no peer answers within 20 seconds
@@ -70,8 +70,8 @@ public final class JoinClient {
   }
 
   /**
-   * Whether the file shows a peer as a member of the network of an invitation. The key is no proof,
-   * since removed machines have it.
+   * Whether the file lists the peer as a member of the invitation's network. The network key alone
+   * proves nothing, since removed machines still have it.
    */
   public static boolean isMember(Invitation invitation, PeerId self, MembershipFile file) {
     return read(file)
@@ -83,9 +83,9 @@ public final class JoinClient {
   }
 
   /**
-   * Returns whether the file shows that a peer has redeemed this invitation before. A machine of a
-   * pool then takes the addresses from the invitation, which may be newer, and the inviter need not
-   * be on.
+   * Returns whether the peer has already redeemed this invitation, according to the file. If so,
+   * and the invitation is for a pool, the file is updated with the invitation's addresses, which
+   * may be newer. The inviter need not be online.
    */
   public static boolean rejoin(Invitation invitation, PeerId self, MembershipFile file)
       throws IOException {
@@ -111,7 +111,7 @@ public final class JoinClient {
         .isPresent();
   }
 
-  /** Whether the file shows a peer as a member of a network that it did not found itself. */
+  /** Whether the file lists the peer as a member of a network that it did not found. */
   public static boolean hasJoined(PeerId self, MembershipFile file) {
     return read(file)
         .filter(known -> known.poolProof() != null || known.list().inviterOf(self).isPresent())
@@ -122,11 +122,14 @@ public final class JoinClient {
     try {
       return Optional.of(file.load());
     } catch (IOException missingOrBroken) {
-      return Optional.empty(); // Joining is the remedy for both.
+      return Optional.empty(); // Joining fixes both a missing and a corrupt file.
     }
   }
 
-  /** A machine that was removed begins anew, without its old addresses and invitations. */
+  /**
+   * Whether this machine has been a member without interruption. If not, its old addresses and
+   * invitations are discarded.
+   */
   private static boolean hasStayedMember(PeerId self, MemberList before, MemberList after) {
     return before.id().equals(after.id())
         && before.members().contains(self)
@@ -138,8 +141,8 @@ public final class JoinClient {
       throws MembershipException, DialException {
     if (invitation.inviter().equals(identity.peerId())) {
       throw new MembershipException(
-          "This machine made the invitation, or has a copy of its data. Run serve --join on the new"
-              + " machine, in a folder of its own.");
+          "This machine created the invitation, or has a copy of its data. Run serve --join on the"
+              + " new machine, in a folder of its own.");
     }
     Digest proof = Invitations.proof(Digest.of(ticket.secret().toBytes()), identity.peerId());
     Request request =
@@ -149,7 +152,7 @@ public final class JoinClient {
                     Optional.ofNullable(poolProof(ticket, identity.peerId())).stream().toList())
                 .setSecret(ByteString.copyFrom(proof.toBytes()))
                 .build());
-    String failure = "it takes no invitations";
+    String failure = "it does not accept invitations";
     try (Host host = Host.builder().keyPair(identity).network(request).build()) {
       host.start();
       dial(host, invitation, request);
@@ -164,16 +167,16 @@ public final class JoinClient {
     MemberMessage answer = request.answer;
     if (answer == null) {
       throw new MembershipException(
-          ("The address of the inviting machine has changed, or it has a new network (%s). Run"
-                  + " invite again.")
+          ("The address of the inviting machine has changed, or that machine is now in a different"
+                  + " network (%s). Run invite again.")
               .formatted(failure));
     }
     return answer;
   }
 
   /**
-   * Dials the inviter. If another peer answers, the inviter may be an application or a cluster, for
-   * which any instance can stand.
+   * Dials the inviter. If a peer with another id responds, retries without an expected id, because
+   * the inviter may be an application or a cluster, where any instance can admit the machine.
    */
   private static void dial(Host host, Invitation invitation, Request request) throws IOException {
     try {
@@ -198,14 +201,16 @@ public final class JoinClient {
         switch (answer.getVerdict()) {
           case MEMBER_VERDICT_ADMITTED -> null;
           case MEMBER_VERDICT_INVITATION_USED ->
-              "The invitation was used already. Run invite again: each machine needs its own line."
-                  + " If you did not use it, run members there and remove the stranger.";
+              "The invitation has already been used. Run invite again: each machine needs its own"
+                  + " invitation. If you did not use it, run members on the inviting machine and"
+                  + " remove the unknown member.";
           case MEMBER_VERDICT_INVITATION_EXPIRED ->
-              "The invitation is not valid any more; it works for a day, and until"
-                  + " a machine is removed. Run invite again.";
+              "The invitation is no longer valid. Invitations expire after a day, or when a"
+                  + " machine is removed. Run invite again.";
           case MEMBER_VERDICT_NO_MEMBER ->
-              "The pool of this invitation was removed. Run invite --pool again.";
-          default -> "The inviting machine cannot store a further member. Its log says why.";
+              "The pool that this invitation is for was removed. Run invite --pool again.";
+          default ->
+              "The inviting machine cannot store another member. Check its log for the reason.";
         };
     if (refusal != null) {
       throw new MembershipException(refusal);
@@ -219,14 +224,14 @@ public final class JoinClient {
       return list;
     } catch (MalformedException wrong) {
       throw new MembershipException(
-          "The answer of the inviting machine is wrong: %s. Run invite again."
+          "The inviting machine sent an invalid response: %s. Run invite again."
               .formatted(wrong.getMessage()));
     }
   }
 
   /**
-   * A stub network for joining. It proves that it has the invitation in the greeting, records the
-   * answer, and then rejects the connection.
+   * A stub network used only for joining. It sends the proof of invitation in the greeting, records
+   * the response, and then rejects the connection.
    */
   private static final class Request implements PrivateNetwork, Greeting {
     private final PreSharedKey key;

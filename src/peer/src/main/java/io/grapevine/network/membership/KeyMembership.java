@@ -110,11 +110,11 @@ final class KeyMembership implements Membership {
   private MembershipException noList() {
     return new MembershipException(
         isPrivate()
-            ? "This network has no list of members, because each peer with the key in"
-                + " grapevine.network.key-file is one. To invite and remove machines, give your"
-                + " peers a grapevine.network.secret-file instead."
-            : "This peer has no private network: it is for trials, listens on loopback only, or"
-                + " is open to all. To begin a network, stop it and start it"
-                + " without grapevine.network.listen and grapevine.network.open.");
+            ? "This network has no list of members, because every peer with the key in"
+                + " grapevine.network.key-file is a member. To invite and remove machines, give"
+                + " your peers a grapevine.network.secret-file instead."
+            : "This peer has no private network: it is in trial mode, listens on loopback only, or"
+                + " is open to all. To create a network, stop it and start it without"
+                + " grapevine.network.listen and grapevine.network.open.");
   }
 }

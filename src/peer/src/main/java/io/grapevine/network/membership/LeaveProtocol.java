@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The stream on which a member asks an administrator to remove it. Opening the stream is the
- * request, and one byte confirms the removal.
+ * The protocol by which a member asks an administrator to remove it. Opening the stream is the
+ * request, and a one-byte response confirms the removal.
  */
 final class LeaveProtocol {
   private static final Logger LOG = LoggerFactory.getLogger(LeaveProtocol.class);
@@ -23,7 +23,7 @@ final class LeaveProtocol {
 
   private LeaveProtocol() {}
 
-  /** The administrator's side. */
+  /** Returns the protocol handler for the administrator's side. */
   static ProtocolBinding binding(Membership membership) {
     return new ProtocolBinding(
         PROTOCOL,

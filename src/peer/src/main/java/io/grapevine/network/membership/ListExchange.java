@@ -18,7 +18,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Exchanges whole lists of members with the connected peers of one host. */
+/** Synchronizes the full member list with the connected peers of one host. */
 final class ListExchange {
   static final String PROTOCOL = "/grapevine/1/members";
 
@@ -30,7 +30,7 @@ final class ListExchange {
   private final Host host;
   private final ListedMembership membership;
 
-  /** The peers with which an exchange runs, and whether another one has to follow. */
+  /** The peers with an exchange in progress. The value is true if another exchange must follow. */
   private final Map<PeerId, Boolean> running = new ConcurrentHashMap<>();
 
   ListExchange(Host host, ListedMembership membership) {
@@ -46,7 +46,7 @@ final class ListExchange {
     host.register(new ProtocolBinding(PROTOCOL, STREAMS_PER_PEER, this::answer));
   }
 
-  /** Sends the list in the background, until the peer has it or is not connected any more. */
+  /** Sends the list in the background, retrying until it succeeds or the peer disconnects. */
   void send(PeerId peer) {
     if (running.put(peer, true) == null) {
       Thread.ofVirtual().name("grapevine-members").start(() -> repeat(peer));
@@ -74,7 +74,7 @@ final class ListExchange {
       receive(stream);
       return true;
     } catch (IOException failed) {
-      LOG.debug("The exchange of members with {} failed", peer, failed);
+      LOG.debug("The member list exchange with {} failed", peer, failed);
       return false;
     }
   }

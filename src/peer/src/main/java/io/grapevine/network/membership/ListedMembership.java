@@ -39,24 +39,25 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * A network whose key only keeps strangers from the handshake, while a {@link MemberList} says who
- * is a member. This class keeps the list on disk and in step with the other members.
+ * A network whose members are defined by a {@link MemberList}. The network key only stops outsiders
+ * from completing the handshake. This class persists the list and keeps it in sync with the other
+ * members.
  *
  * <p>That list is a grow-only set of statements that administrators have signed, such as "admit
  * Bert" or "remove Carl". Two lists merge by union, as in a CRDT, so changes need no quorum and no
  * machine has to be online. {@link MemberList} has the rules; this class adds the file, the clock
  * for invitations, and the network.
  *
- * <p>Suppose that Anna invites Bert while Dora is off. Bert dials Anna and shows the secret of his
- * invitation. Anna signs his admission ({@link #redeem}), writes her file, and sends the list to
- * all connected members ({@link ListExchange}). Later Anna is off and Dora is back. Bert dials
- * Dora, who has never heard of him, and shows Anna's statement in the {@link MemberGreeting}. Dora
- * merges it ({@link #learn}) and admits him. A removal spreads in the same way, and each host then
- * closes its connections to the removed peer.
+ * <p>Suppose that Anna invites Bert while Dora is offline. Bert dials Anna and proves that he has
+ * the invitation. Anna signs his admission ({@link #redeem}), writes her file, and sends the list
+ * to all connected members ({@link ListExchange}). Later Anna is offline and Dora is back. Bert
+ * dials Dora, who has never heard of him, and presents Anna's statement in the {@link
+ * MemberGreeting}. Dora merges it ({@link #learn}) and admits him. A removal spreads in the same
+ * way, and each host then closes its connections to the removed peer.
  *
- * <p>A change that this peer makes takes effect only once it is on disk. A change that it learns
- * takes effect even if the disk is full, so that a removal cannot fail for lack of space. Safe for
- * use by many threads: readers see an immutable {@link NetworkState}, and writers hold the lock.
+ * <p>A local change takes effect only once it is on disk. A change received from another peer takes
+ * effect even if the disk is full, so that a removal cannot fail for lack of space. Thread-safe:
+ * readers see an immutable {@link NetworkState}, and writers hold the lock.
  */
 abstract sealed class ListedMembership implements Membership
     permits MachineMembership, DelegateMembership {
@@ -70,20 +71,20 @@ abstract sealed class ListedMembership implements Membership
 
   final LocalHosts hosts = new LocalHosts();
 
-  /** The peers that have shown that they act for the founder, each with its statement. */
+  /** The known delegates of the founder, each with the statement that proves it. */
   final Map<PeerId, Statement> delegates =
       Collections.synchronizedMap(new BoundedMap<>(MAX_DELEGATES));
 
   private final PoolMachines poolMachines = new PoolMachines();
 
-  /** The id under which this peer is on the list. */
+  /** This peer's id in the member list. */
   private final PeerId ownEntry;
 
   private final Invitations invitations;
   private final MembershipStore file;
   private final InstantSource clock;
 
-  /** One for each peer of this process. */
+  /** One exchange for each host in this process. */
   private final List<ListExchange> exchanges = new CopyOnWriteArrayList<>();
 
   /** Written under the lock of this object. */
@@ -107,8 +108,8 @@ abstract sealed class ListedMembership implements Membership
   }
 
   /**
-   * The statements of those delegates that run in this process, and if asked, of the connected
-   * ones.
+   * Returns the delegation statements of the peers in this process, and of connected peers too if
+   * {@code withConnected} is set.
    */
   List<Statement> delegations(boolean withConnected) {
     return hosts.present(withConnected).map(delegates::get).filter(Objects::nonNull).toList();
@@ -177,7 +178,8 @@ abstract sealed class ListedMembership implements Membership
 
   @Override
   public boolean isMember(PeerId peer) {
-    // Whoever has the secret of a pool also has its key, but must not act as the pool itself.
+    // Any holder of a pool's invitation can derive the pool's key, but must not connect as the pool
+    // itself.
     return hosts.contains(peer) || (rightsOf(peer).isPresent() && !pools().contains(peer));
   }
 
@@ -201,7 +203,9 @@ abstract sealed class ListedMembership implements Membership
         : list.nameOfPool(entry).map(Payee::pool).orElseGet(() -> Payee.machine(worker));
   }
 
-  /** The id under which a peer is on the list, which is that of its pool if it has one. */
+  /**
+   * Returns the id under which a peer is listed: its pool's id if it has one, otherwise its own.
+   */
   PeerId entryOf(PeerId peer) {
     return peer.equals(identity.peerId()) || hosts.contains(peer)
         ? ownEntry
@@ -270,7 +274,7 @@ abstract sealed class ListedMembership implements Membership
         keys().getFirst(), identity.peerId(), addresses, invitations.ticket(list, rights));
   }
 
-  /** The addresses for an invitation if the operator has set none. */
+  /** The addresses to put in an invitation if the operator has not configured any. */
   List<Multiaddr> defaultOutsideAddresses() throws MembershipException {
     return hosts.addresses();
   }
@@ -289,7 +293,7 @@ abstract sealed class ListedMembership implements Membership
   public synchronized void setTypes(PeerId peer, List<WorkType> types, boolean mayReturnChildren)
       throws MembershipException {
     MemberList list = latestList();
-    requireAmong(list.administrators(), "Only an administrator can change types.");
+    requireAmong(list.administrators(), "Only an administrator can change a member's work types.");
 
     requireOwnEntry(peer, list);
     Rights before = list.rightsOf(peer).orElse(null);
@@ -297,7 +301,8 @@ abstract sealed class ListedMembership implements Membership
         || list.administrators().contains(peer)
         || (before.isPool() && types.isEmpty())) {
       throw new MembershipException(
-          "An administrator always has all rights, and a pool always has types.");
+          "You cannot restrict an administrator's work types, give a pool full rights, or change a"
+              + " machine that is not a member.");
     }
     Rights after = new Rights(types, before.pool(), mayReturnChildren);
     commit(
@@ -307,13 +312,13 @@ abstract sealed class ListedMembership implements Membership
   private void requireOwnEntry(PeerId peer, MemberList list) throws MembershipException {
     if (delegates.containsKey(peer)) {
       throw new MembershipException(
-          "That machine belongs to the deployment itself, and needs no invitation. Stop it"
-              + " instead.");
+          "That machine is one of the deployment's own peers, so it cannot be changed or removed."
+              + " Stop it instead.");
     }
     if (list.rightsOf(peer).isEmpty() && !entryOf(peer).equals(peer)) {
       throw new MembershipException(
-          "That machine belongs to a pool, and could come back under another id. Stop it, or change"
-              + " or remove the whole pool.");
+          "That machine belongs to a pool, and could rejoin under another id. Stop it, or change or"
+              + " remove the whole pool.");
     }
   }
 
@@ -324,18 +329,21 @@ abstract sealed class ListedMembership implements Membership
     int rank = administrators.indexOf(peer);
     if (rank == 0) {
       throw new MembershipException(
-          "The first machine cannot be removed. If it was stolen, begin a new network.");
+          "The first machine cannot be removed. If it was stolen, create a new network.");
     }
     if (rank > 0) {
-      requireAmong(administrators.subList(0, rank), "Only an earlier administrator can do this.");
+      requireAmong(
+          administrators.subList(0, rank),
+          "An administrator can only be removed by one that was appointed earlier.");
     }
     requireAmong(administrators, "Only an administrator can remove a machine.");
     requireOwnEntry(peer, list);
     if (list.isRemoved(peer)) {
-      // A machine stays connected for a moment, and could fill the list by leaving again and again.
+      // Do not record a second removal. A removed machine stays connected briefly, and could
+      // otherwise fill the list by repeatedly asking to leave.
       return;
     }
-    // The removed machine may have a further invitation.
+    // Revoke all open invitations, because the removed machine may hold one.
     commit(state.withList(list.remove(identity, peer, random())).withInvitations(Map.of()));
   }
 
@@ -347,7 +355,7 @@ abstract sealed class ListedMembership implements Membership
   }
 
   /**
-   * Merges the statements that a peer has shown into the list. Those of another list are ignored.
+   * Merges the statements received from a peer, unless they belong to a different list.
    *
    * @throws MalformedException if a signature is forged
    */
@@ -359,9 +367,9 @@ abstract sealed class ListedMembership implements Membership
     if (list.isForeign(statements)) {
       LOG.atLevel(loggedForeign ? Level.DEBUG : Level.WARN)
           .log(
-              "{} has the key of this network and another list of members. Run invite on an"
-                  + " administrator of the list that is to stay, and serve --join on the other"
-                  + " machines.",
+              "{} has this network's key but a different member list. Run invite on an"
+                  + " administrator of the list that you want to keep, and serve --join on the"
+                  + " other machines.",
               label(sender));
       loggedForeign = true;
       return;
@@ -370,7 +378,8 @@ abstract sealed class ListedMembership implements Membership
     if (list.with(statements) != list) {
       merge(statements);
     }
-    // A proof counts only from its subject, since any machine of a pool could sign one for others.
+    // Accept a pool proof only if it is about the sender, since any machine in the pool could sign
+    // proofs for other peers.
     state
         .list()
         .poolOf(sender, statements)
@@ -378,35 +387,36 @@ abstract sealed class ListedMembership implements Membership
     forgetAbsent();
   }
 
-  /** Adds statements that another peer has shown, and that the list has lacked so far. */
+  /** Adds statements received from another peer that are not yet in the list. */
   void merge(List<Statement> statements) throws MalformedException {
     MemberList stored = latestList();
     MemberList merged = stored.with(statements);
     if (merged != stored) {
-      keep(state.withList(merged));
+      commitOrApply(state.withList(merged));
     }
   }
 
   /**
-   * Checks only the new signatures. Statements of former delegates never displace a connected one.
+   * Records the delegates listed in the statements, verifying only unknown statements. Connected
+   * delegates are moved to the end of the bounded map, so that former delegates cannot evict them.
    */
   private void learnDelegates(MemberList list, List<Statement> statements)
       throws MalformedException {
     Set<Statement> unknown = new HashSet<>(statements);
     delegates.values().forEach(unknown::remove);
-    Map<PeerId, Statement> news = new LinkedHashMap<>();
+    Map<PeerId, Statement> updates = new LinkedHashMap<>();
     for (Statement statement : unknown) {
-      list.delegateIn(statement).ifPresent(peer -> news.put(peer, statement));
+      list.delegateIn(statement).ifPresent(peer -> updates.put(peer, statement));
     }
     List<PeerId> present = hosts.present(true).toList();
     synchronized (delegates) {
-      present.forEach(peer -> news.computeIfAbsent(peer, delegates::remove));
-      delegates.putAll(news);
+      present.forEach(peer -> updates.computeIfAbsent(peer, delegates::remove));
+      delegates.putAll(updates);
     }
   }
 
-  /** Applies a change even if it cannot be written, since the other members act on it already. */
-  void keep(NetworkState next) {
+  /** Applies a change even if it cannot be persisted, since other members already act on it. */
+  void commitOrApply(NetworkState next) {
     try {
       commit(next);
     } catch (MembershipException unwritable) {
@@ -420,7 +430,7 @@ abstract sealed class ListedMembership implements Membership
       file.write(MembershipFile.format(next));
     } catch (IOException unwritable) {
       throw new MembershipException(
-          "The members cannot be written to %s: %s. Check it, and try again."
+          "The member list cannot be written to %s: %s. Check it, and try again."
               .formatted(file, unwritable));
     }
     apply(next);
@@ -454,8 +464,8 @@ abstract sealed class ListedMembership implements Membership
   private void warnIfRemoved() {
     if (isRemoved()) {
       LOG.warn(
-          "This machine was removed from its network. To bring it back, run invite on an"
-              + " administrator, and serve --join here.");
+          "This machine was removed from its network. To rejoin, run invite on an administrator,"
+              + " and serve --join here.");
     }
   }
 

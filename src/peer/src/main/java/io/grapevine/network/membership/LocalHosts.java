@@ -12,7 +12,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The hosts of this process, and the peers that they know. Safe for use by many threads. */
+/** The hosts of this process, and the peers that they know. Thread-safe. */
 final class LocalHosts {
   private final List<Host> hosts = new CopyOnWriteArrayList<>();
   private volatile @Nullable PeerNames names;
@@ -30,7 +30,10 @@ final class LocalHosts {
     return MemberAddresses.reachable(first().addresses());
   }
 
-  /** Keeps the first directory that it is given, and returns whether this was the one. */
+  /**
+   * Sets the directory of peer names, unless one is already set. Returns whether it was set by this
+   * call.
+   */
   boolean useNames(PeerNames known) {
     boolean isFirst = names == null;
     if (isFirst) {
@@ -51,7 +54,9 @@ final class LocalHosts {
     return hosts.stream().anyMatch(host -> host.isConnected(peer));
   }
 
-  /** The ids of these hosts, and if asked, those of their connected peers. */
+  /**
+   * Returns the ids of the local hosts, plus their connected peers if {@code withConnected} is set.
+   */
   Stream<PeerId> present(boolean withConnected) {
     return hosts.stream()
         .flatMap(
@@ -61,7 +66,9 @@ final class LocalHosts {
                     host.connectedPeers().stream().filter(_ -> withConnected)));
   }
 
-  /** The peers that were heard or are connected, the latest ones last, and then this one. */
+  /**
+   * Returns the known peers: first announced ones, then connected ones, and finally {@code self}.
+   */
   SequencedSet<PeerId> known(PeerId self) {
     SequencedSet<PeerId> known = new LinkedHashSet<>();
     names().ifPresent(heard -> known.addAll(heard.peers()));

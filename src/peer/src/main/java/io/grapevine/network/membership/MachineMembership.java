@@ -18,11 +18,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A machine that is on the list under its own key or that of its pool. Its file also has the
- * addresses at which it finds the others after a restart.
+ * Membership for a machine that is listed under its own key or its pool's key. Its file also stores
+ * the addresses needed to reconnect to other members after a restart.
  */
 final class MachineMembership extends ListedMembership {
-  /** The members whose addresses a thread is about to store. */
+  /** The members whose addresses are waiting to be stored by a background thread. */
   private final Set<PeerId> unremembered = ConcurrentHashMap.newKeySet();
 
   MachineMembership(KeyPair identity, MembershipFile file, InstantSource clock) throws IOException {
@@ -40,7 +40,7 @@ final class MachineMembership extends ListedMembership {
                 && !hosts.contains(peer)
                 && delegateAddresses().isEmpty()
                 && unremembered.add(peer)) {
-              // This writes a file, which a listener may not wait for.
+              // Write the file on another thread, because listeners must not block.
               Thread.ofVirtual().name("grapevine-addresses").start(() -> remember(host, peer));
             }
           }
@@ -58,13 +58,13 @@ final class MachineMembership extends ListedMembership {
             addresses(), peer, MemberAddresses.current(host, peer), administrators());
     if (!Set.copyOf(addresses).equals(Set.copyOf(state().addresses()))
         || !hosts.addresses().equals(state().own())) {
-      keep(state().withAddresses(addresses, hosts.addresses()));
+      commitOrApply(state().withAddresses(addresses, hosts.addresses()));
     }
   }
 
   /**
-   * The addresses of the application or cluster that has invited this peer. They have no peer id,
-   * since any instance may answer.
+   * The addresses of the application or cluster that has invited this peer. The peer id is
+   * stripped, since any instance may respond.
    */
   private List<Multiaddr> delegateAddresses() {
     return state().inviter().stream()
@@ -73,7 +73,7 @@ final class MachineMembership extends ListedMembership {
         .toList();
   }
 
-  /** A worker dials its inviter, because other workers are of no use to it. */
+  /** A restricted worker always dials its inviter, because other workers have no jobs for it. */
   @Override
   public List<Multiaddr> bootstrapAddresses() {
     boolean isWorker = rightsOf(identity.peerId()).filter(it -> !it.isFull()).isPresent();
@@ -101,7 +101,8 @@ final class MachineMembership extends ListedMembership {
   public synchronized void appoint(PeerId peer) throws MembershipException {
     MemberList list = latestList();
 
-    requireAmong(list.administrators().subList(0, 1), "Only the first machine can appoint.");
+    requireAmong(
+        list.administrators().subList(0, 1), "Only the first machine can appoint administrators.");
     if (rightsOf(peer).filter(it -> !it.isFull()).isPresent()) {
       throw new MembershipException(
           "A worker or a pool cannot be an administrator. Appoint a full member.");
@@ -115,7 +116,8 @@ final class MachineMembership extends ListedMembership {
 
     if (state().poolProof() != null) {
       throw new MembershipException(
-          "A machine of a pool need not leave. Stop it, and the others forget it.");
+          "A machine in a pool does not need to leave. Stop it, and the other machines will forget"
+              + " it.");
     }
     List<PeerId> senior =
         administrators().stream().takeWhile(peer -> !peer.equals(identity.peerId())).toList();
@@ -126,13 +128,13 @@ final class MachineMembership extends ListedMembership {
     PeerId administrator = senior.stream().filter(host::isConnected).findFirst().orElse(null);
     if (administrator == null) {
       throw new MembershipException(
-          "No administrator that can remove this machine is on. Start %s, and leave again."
+          "No administrator that can remove this machine is online. Start %s, then try again."
               .formatted(senior.stream().map(this::label).collect(Collectors.joining(" or "))));
     }
-    // The removal itself may end the connection before the confirmation has come.
+    // The removal itself may close the connection before the confirmation arrives.
     if (!LeaveProtocol.request(host, administrator) && !isRemoved()) {
       throw new MembershipException(
-          "%s did not confirm the removal. Look at its log, and leave again."
+          "%s did not confirm the removal. Check its log, then try again."
               .formatted(label(administrator)));
     }
   }

@@ -17,23 +17,26 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Selects addresses: those of this peer for an invitation, and those of members to store. */
+/** Selects which local addresses to put in invitations, and which member addresses to store. */
 final class MemberAddresses {
-  /** Bridges to containers have the same address on each machine. */
+  /** Interface names of container bridges, whose addresses are the same on every machine. */
   private static final Pattern BRIDGE =
       Pattern.compile("(docker|br-|veth|virbr|podman|cni|lxc|lxd|flannel).*");
 
   private static final int MAX_STORED = 32;
 
-  /** A member that moves often must not displace the others. */
+  /**
+   * Address limit per member, so that a member whose address changes often cannot evict other
+   * members' addresses.
+   */
   private static final int STORED_PER_MEMBER = 6;
 
   private MemberAddresses() {}
 
   /**
-   * The current addresses of a connected member: first those of its connections, and then the
-   * others that it states. One of those may be in a VPN, and still work after both have left the
-   * LAN.
+   * Returns a connected member's current addresses: those of its connections, followed by the
+   * others that it advertises. An advertised address may be on a VPN, and keep working after both
+   * machines have left the LAN.
    */
   static List<Multiaddr> current(Host host, PeerId peer) {
     Stream<Multiaddr> met =
@@ -48,8 +51,8 @@ final class MemberAddresses {
   }
 
   /**
-   * Puts a member's current addresses in front of the stored ones, and drops the oldest. Those of
-   * administrators come first, and stay.
+   * Prepends a member's current addresses to the stored ones, and drops the oldest. Administrators'
+   * addresses come first and are exempt from the overall limit.
    */
   static List<Multiaddr> with(
       List<Multiaddr> stored, PeerId peer, List<Multiaddr> current, List<PeerId> administrators) {
@@ -69,7 +72,10 @@ final class MemberAddresses {
         .toList();
   }
 
-  /** The dialled address, or those that the other peer claims at the IP address that it has. */
+  /**
+   * Returns the dialed address of an outbound connection. For an inbound one, returns the peer's
+   * advertised addresses that match the connection's IP address.
+   */
   private static List<Multiaddr> places(Host host, ConnectionSnapshot connection) {
     if (connection.outbound()) {
       return List.of(connection.address());
@@ -80,7 +86,7 @@ final class MemberAddresses {
         .toList();
   }
 
-  /** The addresses that other machines may reach; all of them if there is none. */
+  /** Returns the addresses that other machines may be able to reach, or all if none qualifies. */
   static List<Multiaddr> reachable(List<Multiaddr> own) {
     List<Multiaddr> reachable = own.stream().filter(MemberAddresses::isReachable).toList();
     return reachable.isEmpty() ? own : reachable;
@@ -95,7 +101,7 @@ final class MemberAddresses {
       NetworkInterface link = NetworkInterface.getByInetAddress(ip);
       return link != null && BRIDGE.matcher(link.getName()).matches();
     } catch (SocketException unknown) {
-      return false; // Better one address too many.
+      return false; // When in doubt, include the address.
     }
   }
 }

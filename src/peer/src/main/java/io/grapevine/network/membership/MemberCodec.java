@@ -9,12 +9,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
-/** Reads and writes the messages about members, and their lists of values. */
+/** Encodes and decodes membership messages and their repeated fields. */
 final class MemberCodec {
-  /** Longest message of a peer that is not admitted yet. */
+  /** Maximum size of a message from a peer that has not been admitted yet. */
   static final int MAX_GREETING_BYTES = 64 << 10;
 
-  /** Longest message with a whole list: all terms, and room for the fields around them. */
+  /** Maximum size of a message with the full member list: all terms, plus protobuf overhead. */
   static final int MAX_LIST_BYTES = (MemberList.MAX_TERMS + 1) * MemberList.MAX_TERM_BYTES;
 
   private MemberCodec() {}

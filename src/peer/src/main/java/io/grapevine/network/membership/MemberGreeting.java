@@ -19,8 +19,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The one message in each direction before a connection is admitted. Each side shows the statements
- * that make it a member, so that neither needs a third machine. A newcomer shows its invitation.
+ * The handshake that precedes admitting a connection, with one message in each direction. Each side
+ * presents the statements that prove its membership, so no third machine is needed. A joining peer
+ * presents its invitation instead.
  */
 final class MemberGreeting implements Greeting {
   static final String PROTOCOL = "/grapevine/1/greeting";
@@ -69,11 +70,11 @@ final class MemberGreeting implements Greeting {
     shown.addAll(list.newsFor(membership.entryOf(peer)));
     // Statements that do not fit follow later with the full list. The margin allows for protobuf
     // framing.
-    int room = MAX_GREETING_BYTES - MAX_GREETING_BYTES / 16;
+    int bytesLeft = MAX_GREETING_BYTES - MAX_GREETING_BYTES / 16;
     List<Statement> fitting = new ArrayList<>();
     for (Statement statement : shown.stream().distinct().toList()) {
-      if (statement.size() <= room) {
-        room -= statement.size();
+      if (statement.size() <= bytesLeft) {
+        bytesLeft -= statement.size();
         fitting.add(statement);
       }
     }

@@ -17,23 +17,23 @@ import java.time.InstantSource;
 import java.util.List;
 
 /**
- * Decides which peers belong to the network of this process. The kind of network is chosen once, by
- * one of the factories here:
+ * Decides which peers belong to the network of this process. The implementation is chosen once,
+ * through one of the static factory methods:
  *
  * <ul>
- *   <li>{@link KeyMembership} admits each peer that has a shared key, or all peers if there is
- *       none.
+ *   <li>{@link KeyMembership} admits any peer that has a shared key, or all peers if no key is
+ *       configured.
  *   <li>{@link MachineMembership} keeps a signed list of members in the peer's own file.
  *   <li>{@link ClusterMembership} keeps such a list in the store of peers that share a secret.
  *   <li>{@link ApplicationMembership} keeps it in the database of an application.
  * </ul>
  *
- * <p>All are safe for use by many threads.
+ * <p>All implementations are thread-safe.
  */
 public sealed interface Membership extends PrivateNetwork, NetworkMembers
     permits KeyMembership, ListedMembership {
   /**
-   * A network without a list of members.
+   * Creates a membership without a member list.
    *
    * @param keys the keys that the operator distributes, each of which admits a peer; empty if all
    *     may connect
@@ -43,9 +43,9 @@ public sealed interface Membership extends PrivateNetwork, NetworkMembers
   }
 
   /**
-   * The network in a peer's own file.
+   * Loads the membership from a peer's own file.
    *
-   * @param clock the clock that decides when invitations end
+   * @param clock the clock used to expire invitations
    * @throws IOException if the file cannot be read; the message says what to do
    */
   static Membership load(KeyPair identity, MembershipFile file, InstantSource clock)
@@ -60,7 +60,7 @@ public sealed interface Membership extends PrivateNetwork, NetworkMembers
         MemberList.found(identity, ListedMembership.random()));
   }
 
-  /** The first state of an application's network, for its store. */
+  /** Returns the initial state of an application's network, encoded for its store. */
   static byte[] foundForDelegates(KeyPair founder) {
     return MembershipFile.format(
         NetworkState.of(
@@ -68,58 +68,68 @@ public sealed interface Membership extends PrivateNetwork, NetworkMembers
             MemberList.foundForDelegates(founder, ListedMembership.random())));
   }
 
-  /** The network of an application, as one of its instances sees it. */
+  /** Creates the membership for an instance of an application. */
   static Membership ofApplication(KeyPair founder, MembershipStore store, InstantSource clock)
       throws IOException {
     return new ApplicationMembership(founder, store, clock);
   }
 
-  /** The network of a cluster, as one of its own peers sees it. */
+  /** Creates the membership for a peer of a cluster. */
   static Membership ofCluster(ClusterSecret secret, MembershipStore store, InstantSource clock)
       throws IOException {
     return new ClusterMembership(secret, store, clock);
   }
 
-  /** The number of machines and pools that were invited to the network with this stored state. */
+  /** Counts the invited machines and pools in an encoded network state. */
   static long invitedTo(byte[] state) throws IOException {
     MemberList list = MembershipFile.parse(state).list();
     return list.pools().size()
         + list.members().stream().filter(it -> !list.hasDelegates(it)).count();
   }
 
-  /** Takes the names of peers from the first directory that it is given. */
+  /** Sets the directory used to look up peer names. Only the first call has an effect. */
   void useNames(PeerNames known);
 
   /** Adds a host of this process that uses this network. */
   void serve(Host host, PeerNames known);
 
-  /** Puts these addresses into invitations in place of the host's own, unless there are none. */
+  /**
+   * Sets the addresses to put in invitations. If the list is empty, the host's addresses are used.
+   */
   default void useOutsideAddresses(List<Multiaddr> addresses) {}
 
-  /** Whether this peer is an instance of an application, where only the store says who belongs. */
+  /**
+   * Whether this peer is an instance of an application, in which case only the application's store
+   * determines who is a full member.
+   */
   default boolean isInstance() {
     return false;
   }
 
-  /** Reads what the other peers on a shared store have changed. */
+  /** Reloads changes that other peers have made to a shared store. */
   default void refresh() {}
 
-  /** The addresses that this peer dials however many connections it has. */
+  /** The addresses that this peer always dials, regardless of how many connections it has. */
   default List<Multiaddr> bootstrapAddresses() {
     return List.of();
   }
 
-  /** The addresses at which members were last known, the latest first, each with its peer id. */
+  /** The last known addresses of members, most recent first, each with its peer id. */
   default List<Multiaddr> addresses() {
     return List.of();
   }
 
-  /** The addresses that this peer had when it last met a member, if it has lost all of them. */
+  /**
+   * Returns the addresses that this peer had when it was last connected to a member. The list is
+   * empty unless all of them have since changed.
+   */
   default List<Multiaddr> formerAddresses() {
     return List.of();
   }
 
-  /** Who is paid for the work of a peer that is connected, or was a moment ago. Never waits. */
+  /**
+   * Returns who is credited for the work of a currently or recently connected peer. Never blocks.
+   */
   default Payee payeeOf(PeerId worker) {
     return Payee.machine(worker);
   }
@@ -142,6 +152,7 @@ public sealed interface Membership extends PrivateNetwork, NetworkMembers
   @Override
   default void leave() throws MembershipException {
     throw new MembershipException(
-        "This peer is on no list of members, so there is none to leave. Stop the peer instead.");
+        "This peer's network has no list of members, so the peer cannot leave it. Stop the peer"
+            + " instead.");
   }
 }

@@ -24,17 +24,17 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The file beside a peer's private key with the key of its network, the list of members, open
- * invitations and addresses. Only the owner can read it.
+ * The file that stores the network key, the member list, open invitations and addresses. It is
+ * located next to the peer's private key, and is readable only by its owner.
  */
 public record MembershipFile(Path path) implements MembershipStore {
 
-  /** The file of the peer with this key file. */
+  /** Returns the membership file next to the given key file. */
   public static MembershipFile beside(Path keyFile) {
     return new MembershipFile(keyFile.resolveSibling("network.keys"));
   }
 
-  /** Replaces the file by that of a network with this key and these members. */
+  /** Overwrites the file with a new network that has the given key and members. */
   public void create(PreSharedKey key, MemberList list) throws IOException {
     save(NetworkState.of(List.of(key), list));
   }
@@ -52,7 +52,7 @@ public record MembershipFile(Path path) implements MembershipStore {
         | IllegalArgumentException
         | DateTimeException broken) {
       throw new IOException(
-          "The file %s is broken (%s). Restore it from a backup, or join again with a new invitation."
+          "The file %s is damaged (%s). Restore it from a backup, or join again with a new invitation."
               .formatted(path, broken.getMessage()),
           broken);
     } catch (IOException unreadable) {

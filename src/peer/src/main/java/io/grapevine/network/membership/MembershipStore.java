@@ -2,12 +2,9 @@ package io.grapevine.network.membership;
 
 import java.io.IOException;
 
-/**
- * Where the encoded state of a network is kept: in a peer's file, or in the database of an
- * application.
- */
+/** Storage for the encoded network state: either a peer's file or an application's database. */
 public interface MembershipStore {
-  /** Reads the state. The message of a failure says what to do. */
+  /** Reads the state. On failure, the exception message tells the user what to do. */
   byte[] read() throws IOException;
 
   /**

@@ -14,14 +14,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a peer knows of its network.
+ * An immutable snapshot of a peer's network keys, member list, invitations and addresses.
  *
- * @param keys the preferred one first
- * @param invitations the open invitations of this peer, each by the digest of its secret
- * @param addresses the addresses of members to dial at a start, with their ids
- * @param own the addresses that this peer had when it last met a member
- * @param inviter the addresses in the invitation with which this peer has joined, as they stood
- *     there
+ * @param keys the network keys, with the preferred key first
+ * @param invitations the open invitations of this peer, keyed by the digest of their secret
+ * @param addresses the addresses of members to dial at startup, including peer ids
+ * @param own the addresses that this peer had when it was last connected to a member
+ * @param inviter the inviter's addresses, exactly as given in the invitation that this peer used
  * @param poolProof the statement that proves this peer's membership in a pool, or null if it is not
  *     a machine of a pool
  */
@@ -56,7 +55,9 @@ record NetworkState(
     return new NetworkState(keys, list, invitations, addresses, List.of(), at, proof);
   }
 
-  /** The id under which this peer is on the list, which is that of its pool if it has one. */
+  /**
+   * Returns the id under which this peer is listed: its pool's id if it has one, otherwise its own.
+   */
   PeerId entryOf(PeerId self) {
     try {
       return poolProof == null ? self : list.poolOf(self, List.of(poolProof)).orElse(self);

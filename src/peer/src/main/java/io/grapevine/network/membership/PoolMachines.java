@@ -12,8 +12,8 @@ import java.util.SequencedMap;
 import java.util.function.Predicate;
 
 /**
- * The machines that have shown this peer that they belong to a pool. Each is forgotten some time
- * after it has gone. Safe for use by many threads.
+ * Tracks the machines that have proven their membership in a pool. An entry expires ten minutes
+ * after its machine disconnects. Thread-safe.
  */
 final class PoolMachines {
   static final Duration MAX_ABSENCE = Duration.ofMinutes(10);
@@ -21,7 +21,7 @@ final class PoolMachines {
 
   private record Machine(PeerId pool, Instant seenAt) {}
 
-  /** The one that was seen last comes last. */
+  /** Ordered from least to most recently seen. */
   private final SequencedMap<PeerId, Machine> machines = new LinkedHashMap<>();
 
   synchronized void seen(PeerId machine, PeerId pool, Instant now) {
@@ -36,7 +36,7 @@ final class PoolMachines {
     return List.copyOf(machines.keySet());
   }
 
-  /** Forgets those that have been away for too long or are too many, and returns them. */
+  /** Removes and returns the disconnected machines that have expired or exceed the size limit. */
   synchronized List<PeerId> forgetAbsent(Predicate<PeerId> isConnected, Instant now) {
     List<PeerId> gone = new ArrayList<>();
     for (int left = machines.size(); left > 0 && isOldestDue(now); left--) {

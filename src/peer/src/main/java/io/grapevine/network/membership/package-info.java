@@ -1,6 +1,6 @@
 /**
- * Keeps the key and the list of members in a file, shows and spreads the list's statements, and
- * redeems invitations. The decisions are made in {@link io.grapevine.membership}.
+ * Persists the network key and the member list, exchanges the list's statements with other peers,
+ * and redeems invitations. The membership rules are in {@link io.grapevine.membership}.
  */
 @NullMarked
 package io.grapevine.network.membership;

@@ -20,25 +20,25 @@ import org.jspecify.annotations.Nullable;
 
 /** Encodes and decodes the announcements that peers gossip. */
 public final class AnnouncementCodec {
-  /** Longest message, in bytes. */
+  /** Maximum message size, in bytes. */
   static final int MAX_BYTES = 16 << 10;
 
-  /** Longest signed peer record; enough for the addresses of an honest peer. */
+  /** Maximum size of a signed peer record, which is ample for the addresses of an honest peer. */
   static final int MAX_PEER_RECORD_BYTES = 2 << 10;
 
   static final int MAX_WORK_TYPES = 64;
   static final int MAX_VERSION_LENGTH = 64;
   private static final int MAX_CAPABILITIES = 64;
 
-  /** Bytes before an attribute: its tag and its length. */
+  /** Upper bound on the size of a field's protobuf tag and length, in bytes. */
   private static final int MAX_FIELD_OVERHEAD = 3;
 
   private AnnouncementCodec() {}
 
   /**
-   * The content of a message.
+   * A decoded announcement message.
    *
-   * @param peerRecord the addresses that the peer signed; null if there are none that can be read
+   * @param peerRecord the peer's signed addresses, or null if they are missing or unreadable
    */
   public record Decoded(Announcement announcement, @Nullable PeerRecord peerRecord) {}
 
@@ -93,7 +93,7 @@ public final class AnnouncementCodec {
     require(encoded.length <= MAX_BYTES, "announcement is too long");
     var message = WireFields.parse(io.grapevine.network.wire.Announcement.parser(), encoded);
     require(
-        message.getWorkTypesCount() <= MAX_WORK_TYPES, "announcement names too many work types");
+        message.getWorkTypesCount() <= MAX_WORK_TYPES, "announcement lists too many work types");
     TreeSet<WorkType> types = new TreeSet<>();
     for (String name : message.getWorkTypesList()) {
       types.add(WireFields.workType(name));
@@ -122,7 +122,7 @@ public final class AnnouncementCodec {
 
   private static Map<WorkType, String> obstacles(Map<String, String> sent)
       throws MalformedException {
-    require(sent.size() <= MAX_WORK_TYPES, "announcement names too many obstacles");
+    require(sent.size() <= MAX_WORK_TYPES, "announcement lists too many obstacles");
     Map<WorkType, String> obstacles = new TreeMap<>();
     for (var obstacle : sent.entrySet()) {
       obstacles.put(WireFields.workType(obstacle.getKey()), WireFields.detail(obstacle.getValue()));
@@ -151,7 +151,8 @@ public final class AnnouncementCodec {
     } catch (MalformedException unreadable) {
       return null;
     }
-    require(opened.peerId().equals(author), "the peer record is not its author's own");
+    require(
+        opened.peerId().equals(author), "the peer record does not belong to the message author");
     return opened;
   }
 }

@@ -8,12 +8,12 @@ import io.grapevine.libp2p.peer.PeerId;
 
 /** Encodes and decodes the frames of a bid stream. */
 public final class BidCodec {
-  /** Longest frame, in bytes. */
+  /** Maximum frame size, in bytes. */
   public static final int MAX_FRAME = 16 << 10;
 
   private BidCodec() {}
 
-  /** Encodes a frame, without its length. */
+  /** Encodes a frame, without the length prefix. */
   public static byte[] encode(BidMessage message) {
     BidFrame.Builder frame = BidFrame.newBuilder();
     switch (message) {
@@ -33,7 +33,7 @@ public final class BidCodec {
     return switch (frame.getKindCase()) {
       case BID -> new BidMessage.Placed(decode(frame.getBid(), sender));
       case REFUSAL -> new BidMessage.Refused(decode(frame.getRefusal(), sender));
-      case KIND_NOT_SET -> throw new MalformedException("bid frame of no known kind");
+      case KIND_NOT_SET -> throw new MalformedException("unknown kind of bid frame");
     };
   }
 
@@ -58,7 +58,7 @@ public final class BidCodec {
 
   private static Bid decode(io.grapevine.network.wire.Bid bid, PeerId worker)
       throws MalformedException {
-    return WireFields.sound(
+    return WireFields.validated(
         () ->
             new Bid(
                 bid.getOfferId(),

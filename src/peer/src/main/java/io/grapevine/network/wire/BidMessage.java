@@ -5,9 +5,9 @@ import io.grapevine.job.message.Bid;
 
 /** A message on a bid stream. */
 public sealed interface BidMessage {
-  /** From a worker: it reserves slots. */
+  /** Sent by a worker that has reserved slots for an offer. */
   record Placed(Bid bid) implements BidMessage {}
 
-  /** From a worker: it does not bid now. */
+  /** Sent by a worker that cannot bid on an offer right now. */
   record Refused(Refusal refusal) implements BidMessage {}
 }

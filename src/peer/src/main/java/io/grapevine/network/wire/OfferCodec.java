@@ -18,7 +18,7 @@ import java.util.Set;
 
 /** Encodes and decodes the offers that requesters gossip. */
 public final class OfferCodec {
-  /** Longest message, in bytes. */
+  /** Maximum message size, in bytes. */
   static final int MAX_BYTES = 16 << 10;
 
   private static final List<Priority> PRIORITIES =
@@ -27,10 +27,9 @@ public final class OfferCodec {
   private OfferCodec() {}
 
   /**
-   * The content of one message.
+   * A decoded offer message.
    *
-   * @param requesterRecord the signed peer record of the requester in its envelope, not opened yet;
-   *     may be empty
+   * @param requesterRecord the requester's signed peer record, not yet verified; may be empty
    */
   public record Decoded(Offer offer, Bytes requesterRecord) {}
 
@@ -71,7 +70,7 @@ public final class OfferCodec {
       workers.add(WireFields.peerId(worker));
     }
     Offer decoded =
-        WireFields.sound(
+        WireFields.validated(
             () ->
                 new Offer(
                     offer.getId(),

@@ -26,9 +26,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Encodes and decodes outcomes, in envelopes that their requester signs.
  *
- * <p>Every peer decrypts, hashes and stores every byte of an envelope, so further outcomes leave
- * out what can be derived. They refer to an earlier one for the work type and the peers, and for
- * the signed list of receipts that their results came with.
+ * <p>Every peer decrypts, hashes and stores every byte of an envelope, so repeated data is omitted.
+ * An outcome can refer to an earlier outcome in the same envelope for its work type, requester and
+ * worker, and for the signed batch of receipts.
  */
 public final class OutcomeCodec {
 
@@ -36,8 +36,8 @@ public final class OutcomeCodec {
   public static final String DOMAIN = "grapevine-outcome";
 
   /**
-   * The maximum number of outcomes in an envelope. This many typical ones fit in {@link
-   * #MAX_BYTES}.
+   * The maximum number of outcomes in an envelope. With typical outcomes, a full envelope stays
+   * within {@link #MAX_BYTES}.
    */
   public static final int MAX_OUTCOMES = 400;
 
@@ -56,7 +56,7 @@ public final class OutcomeCodec {
   /** An upper bound on the size of the protobuf tag and length of each additional outcome. */
   private static final int FIELD_BYTES = 4;
 
-  /** The fields that an outcome can take from an earlier one. */
+  /** The fields that an outcome can inherit from an earlier one. */
   private record Parties(WorkType type, PeerId requester, @Nullable PeerId worker) {
     static Parties of(Outcome outcome) {
       return new Parties(outcome.type(), outcome.requester(), outcome.worker());
@@ -65,7 +65,7 @@ public final class OutcomeCodec {
 
   private OutcomeCodec() {}
 
-  /** Signs outcomes of this peer, in as few envelopes as they fit in. */
+  /** Signs this peer's outcomes, packing them into as few envelopes as possible. */
   public static List<OutcomeEnvelope> seal(KeyPair requester, List<Outcome> ended) {
     List<Outcome> outcomes = ended.stream().map(OutcomeCodec::withoutDetail).toList();
     if (outcomes.stream().anyMatch(each -> !each.requester().equals(requester.peerId()))) {
@@ -78,7 +78,9 @@ public final class OutcomeCodec {
     return envelopes;
   }
 
-  /** Signs as many of the first outcomes as fit into one envelope, at least one. */
+  /**
+   * Signs the longest prefix of the list that fits in one envelope, which is at least one outcome.
+   */
   private static OutcomeEnvelope sealFirst(KeyPair requester, List<Outcome> outcomes) {
     var first = encode(outcomes.getFirst());
     var statement = first.toBuilder();
@@ -106,7 +108,10 @@ public final class OutcomeCodec {
     return new OutcomeEnvelope(Bytes.wrap(envelope.encoded()), outcomes.subList(0, count));
   }
 
-  /** Notes the envelope of an outcome's receipt, and returns the place where it was seen first. */
+  /**
+   * Records the envelope of an outcome's receipt. Returns the index of the first outcome with the
+   * same envelope, or null if there is none.
+   */
   private static @Nullable Integer placeOfReceipt(
       Outcome outcome, int place, Map<Bytes, Integer> seen) {
     Receipt receipt = outcome.receipt();
@@ -152,8 +157,8 @@ public final class OutcomeCodec {
   /**
    * Reads the outcomes of an envelope and checks that their requester signed it and that each
    * receipt is for the same job, requester and worker. It does not check the workers' signatures on
-   * the receipts, which would cost many times as much as all the rest. The requester checked them
-   * before it accepted the result.
+   * the receipts, which would be many times more expensive than all the other checks. The requester
+   * checked them before it accepted the result.
    *
    * @throws MalformedException if the envelope cannot be read or a check fails
    */
@@ -164,7 +169,7 @@ public final class OutcomeCodec {
   }
 
   /**
-   * Reads an envelope that was opened before, without a check of its signature.
+   * Decodes a previously verified envelope, without checking its signature again.
    *
    * @throws MalformedException if it is damaged
    */
@@ -177,8 +182,8 @@ public final class OutcomeCodec {
     var first = WireFields.parse(io.grapevine.network.wire.Outcome.parser(), envelope.payload());
     int count = 1 + first.getAlsoCount();
     require(count <= MAX_OUTCOMES, "too many outcomes in one envelope");
-    // The ledger limits the number of outcomes and not their size, so padded ones could fill the
-    // disk.
+    // The ledger limits only the number of outcomes, not their size. Without this check, padded
+    // outcomes could fill the disk.
     require(
         envelope.encoded().length <= count * SignedEnvelope.MAX_BYTES,
         "the envelope is too long for its outcomes");
@@ -186,7 +191,7 @@ public final class OutcomeCodec {
     List<Map<JobId, Receipt>> receipts = new ArrayList<>(count);
     outcomes.add(decode(first, outcomes, receipts));
     for (var further : first.getAlsoList()) {
-      require(further.getAlsoCount() == 0, "a further outcome has no outcomes of its own");
+      require(further.getAlsoCount() == 0, "a nested outcome must not contain other outcomes");
       outcomes.add(decode(further, outcomes, receipts));
     }
     require(
@@ -195,7 +200,7 @@ public final class OutcomeCodec {
     return new OutcomeEnvelope(Bytes.wrap(envelope.encoded()), outcomes);
   }
 
-  /** The statement that the requester signs. */
+  /** Encodes an outcome as the message that the requester signs. */
   public static io.grapevine.network.wire.Outcome encode(Outcome outcome) {
     var message = withoutReceipt(outcome);
     Receipt receipt = outcome.receipt();
@@ -234,7 +239,7 @@ public final class OutcomeCodec {
         message.hasFailure() ? WireFields.failure(message.getFailure()) : null;
     Parties parties = parties(message, earlier);
     @Nullable Receipt receipt = receipt(message, parties, receipts);
-    return WireFields.sound(
+    return WireFields.validated(
         () ->
             new Outcome(
                 WireFields.jobId(message.getJobId()),
@@ -261,7 +266,7 @@ public final class OutcomeCodec {
         message.getWorkType().isEmpty()
             && message.getRequester().isEmpty()
             && message.getWorker().isEmpty(),
-        "an outcome states fields that it takes from an earlier one");
+        "an outcome sets fields that it inherits from an earlier one");
     return Parties.of(earlier.get(like - 1));
   }
 

@@ -20,24 +20,27 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Encodes and decodes receipts, in envelopes that their worker signs. Signing and checking take
- * longer than a short job, so the results that leave together share one envelope.
+ * Encodes and decodes receipts, in envelopes that their worker signs. Signing and verifying take
+ * longer than a short job, so results that are sent together share one envelope.
  */
 public final class ReceiptCodec {
-  /** The most receipts in an envelope. */
+  /** Maximum number of receipts in an envelope. */
   public static final int MAX_RECEIPTS = 64;
 
   static final String DOMAIN = "grapevine-receipt";
   private static final byte[] PAYLOAD_TYPE =
       "/grapevine/1/receipt".getBytes(StandardCharsets.US_ASCII);
 
-  /** The maximum size of an envelope. It leaves space for an outcome within that one's limit. */
+  /**
+   * The maximum size of an envelope. It is small enough to embed in an outcome without exceeding
+   * the outcome's size limit.
+   */
   private static final int MAX_BYTES = 6 << 10;
 
   /**
    * What a worker states about one attempt.
    *
-   * @param result the digest of the result, with the key from the award
+   * @param result the digest of the result, keyed with the award's HMAC key
    */
   public record Statement(AttemptId attempt, Digest result, Usage usage) {}
 
@@ -67,9 +70,9 @@ public final class ReceiptCodec {
   }
 
   /**
-   * Reads the receipts of an envelope, by their jobs, and checks the signature of their worker.
+   * Reads the receipts of an envelope, keyed by job id, and checks the signature of their worker.
    *
-   * @throws MalformedException if it cannot be read, has over 6 KiB, or another peer signed it
+   * @throws MalformedException if it cannot be read, exceeds 6 KiB, or another peer signed it
    */
   public static Map<JobId, Receipt> open(byte[] encoded) throws MalformedException {
     SignedEnvelope envelope = SignedEnvelope.read(encoded, MAX_BYTES);
@@ -78,7 +81,7 @@ public final class ReceiptCodec {
   }
 
   /**
-   * Reads the receipts of an envelope, by their jobs, without verifying its signature.
+   * Reads the receipts of an envelope, keyed by job id, without verifying its signature.
    *
    * @throws MalformedException if it cannot be read, or the envelope's key is not the worker's
    */

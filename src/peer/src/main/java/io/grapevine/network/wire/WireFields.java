@@ -29,7 +29,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/** Fields that several messages share, with their limits. */
+/** Encodes, decodes and validates the fields that several messages share. */
 public final class WireFields {
   static final int MAX_PEER_ID_BYTES = 64;
   static final int MAX_ATTEMPT = 100_000;
@@ -63,7 +63,7 @@ public final class WireFields {
     try {
       return parser.parseFrom(encoded);
     } catch (InvalidProtocolBufferException malformed) {
-      throw new MalformedException("message is not sound protobuf", malformed);
+      throw new MalformedException("message is not valid protobuf", malformed);
     }
   }
 
@@ -78,9 +78,9 @@ public final class WireFields {
   }
 
   /** Throws unless the condition holds. */
-  public static void require(boolean condition, String otherwise) throws MalformedException {
+  public static void require(boolean condition, String message) throws MalformedException {
     if (!condition) {
-      throw new MalformedException(otherwise);
+      throw new MalformedException(message);
     }
   }
 
@@ -88,11 +88,11 @@ public final class WireFields {
    * Builds a value, and turns a validation error from its constructor into a {@link
    * MalformedException}.
    */
-  static <T> T sound(Reading<T> reading) throws MalformedException {
+  static <T> T validated(Reading<T> reading) throws MalformedException {
     try {
       return reading.read();
-    } catch (IllegalArgumentException unsound) {
-      throw new MalformedException("message is not sound: " + unsound.getMessage(), unsound);
+    } catch (IllegalArgumentException invalid) {
+      throw new MalformedException("message is invalid: " + invalid.getMessage(), invalid);
     }
   }
 
@@ -104,7 +104,7 @@ public final class WireFields {
   }
 
   static JobId jobId(ByteString bytes) throws MalformedException {
-    require(bytes.size() == JOB_ID_BYTES, "a job id has 16 bytes, not " + bytes.size());
+    require(bytes.size() == JOB_ID_BYTES, "a job id must have 16 bytes, not " + bytes.size());
     ByteBuffer id = bytes.asReadOnlyByteBuffer();
     return new JobId(new UUID(id.getLong(), id.getLong()));
   }
@@ -114,7 +114,7 @@ public final class WireFields {
   }
 
   static WorkType workType(String name) throws MalformedException {
-    require(WorkType.isValid(name), "the work type is not of its form");
+    require(WorkType.isValid(name), "the work type is not a valid name");
     return new WorkType(name);
   }
 
@@ -123,7 +123,7 @@ public final class WireFields {
   }
 
   static PeerId peerId(ByteString bytes) throws MalformedException {
-    require(bytes.size() <= MAX_PEER_ID_BYTES, "a peer id has at most 64 bytes");
+    require(bytes.size() <= MAX_PEER_ID_BYTES, "a peer id must have at most 64 bytes");
     return PeerId.decode(bytes.toByteArray());
   }
 
@@ -132,7 +132,7 @@ public final class WireFields {
   }
 
   public static Digest digest(ByteString bytes) throws MalformedException {
-    require(bytes.size() == Digest.SIZE_BYTES, "a digest has 32 bytes, not " + bytes.size());
+    require(bytes.size() == Digest.SIZE_BYTES, "a digest must have 32 bytes, not " + bytes.size());
     return Digest.ofDigest(bytes.toByteArray());
   }
 
@@ -155,7 +155,7 @@ public final class WireFields {
 
   /** Checks that a size is not negative. The caller enforces any upper limit. */
   static long size(long bytes) throws MalformedException {
-    require(bytes >= 0, "a size is below 2^63");
+    require(bytes >= 0, "a size must be below 2^63");
     return bytes;
   }
 
@@ -169,7 +169,7 @@ public final class WireFields {
   }
 
   /**
-   * Checks the length of a text from another peer, and replaces characters that databases reject.
+   * Checks the length of a string from another peer, and replaces characters that databases reject.
    */
   static String text(String text, int maxLength, String name) throws MalformedException {
     require(text.length() <= maxLength, name + " is longer than " + maxLength + " characters");
@@ -196,7 +196,7 @@ public final class WireFields {
     try {
       return Enum.valueOf(type, name.startsWith(prefix) ? name.substring(prefix.length()) : "");
     } catch (IllegalArgumentException unknown) {
-      throw new MalformedException(name + " stands for no constant", unknown);
+      throw new MalformedException(name + " has no corresponding constant", unknown);
     }
   }
 
@@ -225,7 +225,7 @@ public final class WireFields {
   }
 
   static Load load(io.grapevine.network.wire.Load load) throws MalformedException {
-    return sound(
+    return validated(
         () ->
             new Load(
                 between(load.getRunning(), 0, MAX_LOAD_COUNT, "running"),
@@ -295,7 +295,7 @@ public final class WireFields {
     for (Attribute attribute : attributes) {
       require(
           values.put(attribute.getName(), attribute.getValue()) == null,
-          "the message names an attribute twice");
+          "the message contains an attribute twice");
     }
     return Attributes.of(values);
   }

@@ -25,10 +25,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Encodes and decodes the frames of a work stream. */
 public final class WorkCodec {
-  /** Longest frame, in bytes, without the content that may follow it. */
+  /** Maximum frame size in bytes, excluding any payloads or results that follow the frame. */
   public static final int MAX_FRAME = 128 << 10;
 
-  /** The most messages in a frame. */
+  /** Maximum number of messages in a frame. */
   private static final int MAX_PARTS = 256;
 
   private static final int MAX_MEDIA_TYPE_LENGTH = 255;
@@ -38,14 +38,14 @@ public final class WorkCodec {
 
   private WorkCodec() {}
 
-  /** Encodes a frame, without its length. */
+  /** Encodes a frame, without the length prefix. */
   public static byte[] encode(WorkMessage.Frame frame) {
     WorkFrame.Builder encoded = WorkFrame.newBuilder().setReceipts(optional(frame.receipts()));
     frame.parts().forEach(part -> encoded.addParts(encode(part.channel(), part.message())));
     return encoded.build().toByteArray();
   }
 
-  /** An upper bound for what a message and its receipt add to a frame, in bytes. */
+  /** Returns an upper bound on the bytes that a message and its receipt add to a frame. */
   public static long maxSize(WorkMessage message) {
     long usual = MAX_FRAME / MAX_PARTS;
     return usual
@@ -137,7 +137,7 @@ public final class WorkCodec {
         .build();
   }
 
-  /** Decodes a frame, without its length. */
+  /** Decodes a frame, without the length prefix. */
   public static WorkMessage.Frame decode(byte[] encoded) throws MalformedException {
     WorkFrame frame = WireFields.parse(WorkFrame.parser(), encoded);
     require(frame.getPartsCount() <= MAX_PARTS, "too many messages in one frame");
@@ -181,7 +181,7 @@ public final class WorkCodec {
               WireFields.duration(frame.getFailure().getNextAwardMs(), 0));
       case ACKNOWLEDGEMENT -> new WorkMessage.Acknowledgement();
       case CANCEL -> new WorkMessage.Cancel(WireFields.detail(frame.getCancel().getReason()));
-      case KIND_NOT_SET -> throw new MalformedException("work frame of no known kind");
+      case KIND_NOT_SET -> throw new MalformedException("unknown kind of work frame");
     };
   }
 
@@ -197,7 +197,7 @@ public final class WorkCodec {
         "the submitter is not the name of a client");
     require(
         award.getDigestKey().size() == Digest.SIZE_BYTES,
-        "a digest key has " + Digest.SIZE_BYTES + " bytes");
+        "a digest key must have " + Digest.SIZE_BYTES + " bytes");
     return new WorkMessage.Award(
         WireFields.attemptId(award.getJobId(), award.getAttempt()),
         new ReservationId(award.getReservation()),
@@ -222,7 +222,7 @@ public final class WorkCodec {
   }
 
   private static AwardCredential credential(Award award) throws MalformedException {
-    require(award.getToken().size() == TOKEN_SIZE, "a token has 16 bytes");
+    require(award.getToken().size() == TOKEN_SIZE, "a token must have 16 bytes");
     ByteBuffer token = award.getToken().asReadOnlyByteBuffer();
     return new AwardCredential(
         WireFields.peerId(award.getAwardedBy()),
@@ -238,11 +238,11 @@ public final class WorkCodec {
     int size = log.getText().size();
     require(
         size > 0 && size <= Math.min(LogPiece.MAX_SIZE, log.getEnd()),
-        "a piece of the log has a wrong size");
+        "a log chunk has an invalid size");
     return new WorkMessage.Log(new LogPiece(log.getEnd(), Bytes.wrap(log.getText().toByteArray())));
   }
 
-  /** The work does not depend on the trace, so a malformed one is ignored. */
+  /** Parses the trace context. Malformed values are ignored, because tracing is not essential. */
   private static @Nullable TraceParent trace(ByteString text, String baggage) {
     return text.isEmpty() || text.size() > TraceParent.MAX_LENGTH
         ? null

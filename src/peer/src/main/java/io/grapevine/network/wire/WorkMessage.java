@@ -19,12 +19,14 @@ import org.jspecify.annotations.Nullable;
 /** A message on a work stream. {@code work.proto} describes their order. */
 public sealed interface WorkMessage {
   /**
-   * From the requester: it uses a slot of this worker.
+   * Sent by the requester to assign a job to one of the worker's slots.
    *
-   * @param waiting the number of jobs that wait for further slots of this kind
-   * @param submitter the client that submitted the job, or null if the requester names none
+   * @param waiting the number of jobs with the same work type and requirements that are still
+   *     waiting for a slot
+   * @param submitter the client that submitted the job, or null if the requester does not specify
+   *     one
    * @param mayWait whether the worker may hold the job until a slot is free
-   * @param unstarted how many of the job's earlier awards certainly never started
+   * @param unstarted how many of the job's earlier awards are known never to have started
    */
   record Award(
       AttemptId attempt,
@@ -43,65 +45,65 @@ public sealed interface WorkMessage {
       Map<String, String> labels)
       implements WorkMessage {}
 
-  /** From the worker: it accepts the award, and says whether it has the payload already. */
+  /** Sent by the worker to accept an award, indicating whether it already has the payload. */
   record Confirmation(boolean hasPayload) implements WorkMessage {}
 
-  /** From the worker: it does not accept the award. */
+  /** Sent by the worker to reject an award. */
   record Decline(DeclineReason reason, String detail) implements WorkMessage {}
 
   /**
-   * From the requester, before the bytes of the payload.
+   * Sent by the requester as the header for the payload bytes that follow the frame.
    *
-   * @param ticket the ticket that fetches the rest of the payload if the bytes are only its
-   *     manifest, or 0 if they are the whole payload
+   * @param ticket the ticket for fetching the payload if only its manifest follows, or 0 if the
+   *     entire payload follows
    * @param trace the trace of the job, or null if it is not traced
    */
   record Payload(String mediaType, long size, long ticket, @Nullable TraceParent trace)
       implements WorkMessage {}
 
-  /** From the worker: this version of its owner's code has begun the attempt. */
+  /** Sent by the worker when the attempt starts, with the version of the code that runs it. */
   record Running(String codeVersion) implements WorkMessage {}
 
-  /** The worker is about to stop. */
+  /** Sent by the worker when it begins to shut down. */
   record Stopping() implements WorkMessage {}
 
-  /** From the worker: the handler has made progress. */
+  /** Sent by the worker when the handler reports progress. */
   record Progressed(Progress progress) implements WorkMessage {}
 
   /**
-   * From the worker, before the bytes of the result.
+   * Sent by the worker as the header for the result bytes that follow the frame.
    *
-   * @param ticket the ticket that fetches the rest of the result, as for a {@link Payload}
+   * @param ticket the ticket for fetching the result, as for a {@link Payload}
    * @param slotFor how long the slot is reserved for the next award; zero if it is not
    */
   record Result(String mediaType, long size, long ticket, Duration slotFor)
       implements WorkMessage {}
 
   /**
-   * From the worker: the attempt failed.
+   * Sent by the worker when the attempt has failed.
    *
    * @param begun whether the handler was started
    * @param slotFor how long the slot is reserved for the next award; zero if it is not
    */
   record WorkFailure(Failure failure, boolean begun, Duration slotFor) implements WorkMessage {}
 
-  /** From the worker: new lines of the attempt's log. */
+  /** Sent by the worker with new lines of the attempt's log. */
   record Log(LogPiece piece) implements WorkMessage {}
 
-  /** From the requester: it has stored the result. */
+  /** Sent by the requester once it has stored the result. */
   record Acknowledgement() implements WorkMessage {}
 
-  /** From the requester: it has ended the attempt. */
+  /** Sent by the requester to cancel the attempt. */
   record Cancel(String reason) implements WorkMessage {}
 
-  /** From either side: the channel ends as if its stream had broken. */
+  /** Sent by either side to close the channel as if its stream had broken. */
   record Reset() implements WorkMessage {}
 
-  /** The next message on the channel of one attempt. */
+  /** A message together with the number of its channel. */
   record Part(long channel, WorkMessage message) {}
 
   /**
-   * The messages that travel together.
+   * A batch of messages that are sent together.
    *
    * @param receipts the signed receipts of all its results; empty if it has none
    */

@@ -45,8 +45,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.core.RowMapper;
 
 /**
- * Stores the blobs of jobs, and the rows that say which job uses which. The statements are in
- * {@code files.sql}. {@code FileRetention} deletes them again.
+ * Stores job blobs, and the rows of {@code file_uses} that record which job references which blob.
+ * The statements are in {@code files.sql}. {@code FileRetention} deletes blobs that are no longer
+ * needed.
  */
 public final class SqlJobFiles implements JobFiles {
   private static final int DIGESTS_PER_QUERY = 1_000;
@@ -56,11 +57,12 @@ public final class SqlJobFiles implements JobFiles {
   private final Statements sql;
   private final InstantSource clock;
 
-  // The needed bytes by client, and what was charged since the latest count began. Guarded by this.
+  // Per client: the bytes that count against its quota, and the bytes charged since the latest
+  // recount started. Guarded by this.
   private Map<String, Long> needed = new HashMap<>();
   private final Map<String, Long> charged = new HashMap<>();
 
-  /** What a blob is used as. The list of a parent's children counts as its result. */
+  /** The role in which a blob is referenced. A parent's list of children counts as its result. */
   public enum Role {
     PAYLOAD,
     RESULT,
@@ -93,7 +95,7 @@ public final class SqlJobFiles implements JobFiles {
     return content.withBlobsIn(blobs);
   }
 
-  /** Stores blobs, among which may be the text of a list. */
+  /** Stores the given blobs, which may include the blob of the file list itself. */
   public void put(JobId job, FileList list, Stream<Blob> all) {
     try {
       if (list.text().bytes().isLarge()) {
@@ -118,7 +120,9 @@ public final class SqlJobFiles implements JobFiles {
         cause);
   }
 
-  /** Lets a job use the blobs of a content. The write fails unless the store has them all. */
+  /**
+   * Adds references from a job to the content's blobs. The write fails if any of them is missing.
+   */
   public void use(WriteBatch batch, JobSpec job, Role role, @Nullable Content content)
       throws SQLException {
     if (content != null && content.hasBlobs()) {
@@ -190,50 +194,62 @@ public final class SqlJobFiles implements JobFiles {
             .with("since", clock.instant()));
   }
 
-  /** Lets a job use whatever blobs the result of another one still has. */
+  /**
+   * Adds references from job {@code to} to all blobs that the result of job {@code from} still
+   * references.
+   */
   public void shareResult(WriteBatch batch, JobId from, JobId to, Role role) throws SQLException {
     batch.execute(sql("share_result").with("to_job", to).with("role", role).with("from_job", from));
   }
 
   public void dropResult(WriteBatch batch, JobId job) throws SQLException {
-    noteFilesOf(batch, List.of(job));
+    markFilesChanged(batch, List.of(job));
     batch.execute(sql("delete_result_uses").with("job", job));
   }
 
-  /** Tells the next {@code FileReview} that these jobs are about to lose uses. */
-  public void noteFilesOf(WriteBatch batch, List<JobId> jobs) throws SQLException {
+  /**
+   * Flags the given jobs' files for the next {@code FileReview}, because their references are about
+   * to be removed.
+   */
+  public void markFilesChanged(WriteBatch batch, List<JobId> jobs) throws SQLException {
     batch.execute(
         sql("note_files_of_jobs")
             .with("nonce", ThreadLocalRandom.current().nextLong())
             .with("jobs", jobs));
   }
 
-  /** Tells the next {@code FileReview} to look at the uses that depend on a job. */
-  public void noteChange(WriteBatch batch, JobId job) throws SQLException {
+  /**
+   * Flags a job as changed, so that the next {@code FileReview} re-evaluates the file references
+   * that depend on it.
+   */
+  public void markChanged(WriteBatch batch, JobId job) throws SQLException {
     batch.add(
         sql("note_changed_job")
             .with("job", job)
             .with("nonce", ThreadLocalRandom.current().nextLong()));
   }
 
-  /** Like {@link #noteChange} for a job that ends. A plain one without files costs no row. */
-  public void noteEnd(WriteBatch batch, Job job) throws SQLException {
+  /**
+   * Like {@link #markChanged}, for a job that is finishing. Writes nothing for a plain job without
+   * files.
+   */
+  public void markFinished(WriteBatch batch, Job job) throws SQLException {
     JobOptions options = job.spec().options();
     if (job.isParent()
         || job.spec().payload().hasBlobs()
         || options.retryOf() != null
         || options.payloadFrom() != null) {
-      noteChange(batch, job.id());
+      markChanged(batch, job.id());
     }
   }
 
   /** See {@link JobStore#release}. */
   public void release(WriteBatch batch, JobId job) throws SQLException {
     batch.add(sql("release_job").with("id", job));
-    noteChange(batch, job);
+    markChanged(batch, job);
   }
 
-  /** The id that stands in for a job in the uses of a client's uploads. */
+  /** Returns the synthetic job id that holds the references to a client's uploads. */
   public static JobId uploadsOf(String client) {
     return Columns.job(Digest.of(client.getBytes(UTF_8)).toBytes());
   }
@@ -265,7 +281,8 @@ public final class SqlJobFiles implements JobFiles {
   @Override
   public void upload(String client, Blob blob) {
     JobId holder = uploadsOf(client);
-    // The pin has an owner of its own, or each upload would prolong those of all earlier ones.
+    // Pin the blob under a random job id. If all uploads shared one id, each upload would extend
+    // the pins of all earlier uploads.
     put(new JobId(UUID.randomUUID()), FileList.EMPTY, Stream.of(blob));
     Write write =
         batch -> {
@@ -308,7 +325,7 @@ public final class SqlJobFiles implements JobFiles {
         .map(size -> new Blob(blobs.open(digest, size), digest));
   }
 
-  /** The sizes of those blobs that a client has. */
+  /** Returns the sizes of those given blobs that the client already references. */
   private Map<Digest, Long> sizes(String client, List<Digest> digests) {
     Map<Digest, Long> sizes = new HashMap<>();
     var _ =
@@ -356,7 +373,10 @@ public final class SqlJobFiles implements JobFiles {
     charged.clear();
   }
 
-  /** Takes the needed bytes from a count, which may have missed what was charged meanwhile. */
+  /**
+   * Replaces the quota usage with the result of a recount, plus the bytes charged since that
+   * recount started.
+   */
   public synchronized void counted(Map<String, Long> bytes) {
     needed = new HashMap<>(bytes);
     charged.forEach((client, more) -> needed.merge(client, more, Long::sum));

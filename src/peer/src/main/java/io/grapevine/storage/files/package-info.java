@@ -1,4 +1,4 @@
-/** The files of jobs in the store, and the rows that record which job uses which file. */
+/** Storage for job files, and the rows that record which job uses which file. */
 @NullMarked
 package io.grapevine.storage.files;
 

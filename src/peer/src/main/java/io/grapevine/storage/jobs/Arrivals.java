@@ -25,18 +25,19 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The step of a {@link Promotion} that does for the jobs in {@code job_arrivals} what their own
- * transactions could not: it takes their keys, and links them to their predecessors. A job whose
- * key is taken, or whose predecessor is gone, is cancelled.
+ * The {@link Promotion} step that completes the submission of the jobs in {@code job_arrivals}. It
+ * does what the transactions that inserted them could not: it acquires their idempotency and unique
+ * keys, and links them to their predecessors. A job is cancelled if its key is already in use or a
+ * predecessor no longer exists.
  *
- * <p>A job that meets a locked row goes to the back of the arrivals, so it holds up no other. Each
- * statement serves the whole list.
+ * <p>A job that needs a locked row is moved to the end of the arrival queue, so that it does not
+ * block other jobs. Each statement processes all jobs of the step in bulk.
  */
 final class Arrivals {
   private final WriteBatch batch;
   private final JobTables tables;
 
-  /** The jobs that have passed all checks so far, the oldest first. */
+  /** The jobs that have passed all checks so far, oldest first. */
   private final SortedMap<JobId, Arrival> left = new TreeMap<>();
 
   private final List<Sql> cancellations = new ArrayList<>();
@@ -47,9 +48,9 @@ final class Arrivals {
   private record Arrival(Job job, JobRequest.@Nullable Key key) {}
 
   /**
-   * What the step has done.
+   * The result of this step.
    *
-   * @param hasMore whether another pass should follow at once
+   * @param hasMore whether another pass should follow immediately
    */
   record Result(List<JobSpec> admitted, boolean hasMore) {}
 

@@ -3,7 +3,7 @@ package io.grapevine.storage.jobs;
 import io.grapevine.job.data.DamagedDataException;
 
 /**
- * The history of one job is damaged. The rest of the store is not affected. Other packages
+ * Signals that one job's history is corrupt. The rest of the store is not affected. Other packages
  * recognize it by its cause, a {@link DamagedDataException}.
  */
 final class DamagedJobException extends RuntimeException {

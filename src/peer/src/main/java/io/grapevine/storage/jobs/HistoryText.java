@@ -17,21 +17,21 @@ import java.util.NoSuchElementException;
 import java.util.Optional;
 
 /**
- * The stored form of a history. It has a line for each event: eight hexadecimal digits of a
- * CRC-32C, and the event's JSON. The checksum covers the number of the line too, so a line that is
- * missing is noticed, and the lines before a damaged one can still be read. The usual last three
- * events share one line; see {@link Success}.
+ * Encodes a job's history as text. Each event is one line: a CRC-32C as eight hexadecimal digits,
+ * followed by the event's JSON. The checksum also covers the line number, so a missing line is
+ * detected, and the lines before a corrupt one remain readable. The three events that end a typical
+ * successful job share one line; see {@link Success}.
  */
 final class HistoryText {
 
   private static final int CHECKSUM_LENGTH = 8;
 
-  /** Marks the JSON of a {@link Success}. */
+  /** The prefix that identifies the JSON of a {@link Success}. */
   private static final String SUCCESS = "=";
 
   private HistoryText() {}
 
-  /** The line of an event, with its line break. The submission has the number 0. */
+  /** Encodes an event as a line, including the line break. The submission is line 0. */
   static String line(int number, JobEvent event) {
     return line(number, EventCodec.encode(event));
   }
@@ -42,9 +42,9 @@ final class HistoryText {
   }
 
   /**
-   * The lines of further events.
+   * Encodes events as the lines to append to a history.
    *
-   * @param after the job with these events
+   * @param after the job's state after applying the events
    */
   static String lines(int firstNumber, List<JobEvent> events, Job after) {
     Optional<Success> success = Success.of(events, after);
@@ -64,7 +64,8 @@ final class HistoryText {
   }
 
   /**
-   * Reads the first events of a history, which has at least its submission.
+   * Decodes the first {@code maxEvents} lines of a history. The result contains at least the
+   * submission.
    *
    * @throws StoreException if a newer version wrote it
    * @throws DamagedJobException if one of these events is damaged
@@ -73,7 +74,7 @@ final class HistoryText {
     if (version > EventCodec.VERSION) {
       throw new StoreException(
           ("The store holds events of version %s, and this version of Grapevine reads version %s."
-                  + " Start the version that wrote them, or a newer one.")
+                  + " Run the Grapevine version that wrote the events, or a newer one.")
               .formatted(version, EventCodec.VERSION));
     }
     List<JobEvent> events = new ArrayList<>();
@@ -82,12 +83,16 @@ final class HistoryText {
       events.addAll(events(number, lines.get(number), events));
     }
     if (version < 1 || events.isEmpty()) {
-      throw new DamagedJobException("The store holds a job without a history of a known version");
+      throw new DamagedJobException(
+          "The store holds a job whose history is empty or has an invalid version");
     }
     return events;
   }
 
-  /** Empty for an event of a newer version. Its checksum shows that it is no damage. */
+  /**
+   * Decodes one line. An unknown event type with a valid checksum was written by a newer version,
+   * and yields an empty list.
+   */
   private static List<JobEvent> events(int number, String line, List<JobEvent> earlier) {
     String json = line.substring(Math.min(CHECKSUM_LENGTH, line.length()));
     if (!line.startsWith(checksum(number, json))) {
@@ -106,7 +111,7 @@ final class HistoryText {
     }
   }
 
-  /** The first line of a history, which is stored apart from the others since it never changes. */
+  /** Returns the first line of a history, which is stored separately because it never changes. */
   static String submission(String history) {
     return history.substring(0, history.indexOf('\n') + 1);
   }

@@ -9,9 +9,9 @@ import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The jobs that can be read without a query: those that this requester has claimed, and those that
- * finished last, because most clients read a job right after it ends. The finished ones are bounded
- * by count and by bytes. Thread-safe.
+ * Serves job reads from memory. It covers this requester's claimed jobs and the most recently
+ * finished jobs, because most clients read a job right after it finishes. The finished jobs are
+ * bounded by count and total size. Thread-safe.
  */
 final class JobCache {
   private static final int MAX_JOBS = 1_000;
@@ -35,14 +35,16 @@ final class JobCache {
   }
 
   /**
-   * Whether the job is known to have no outcome. A claim ends a moment after the outcome is shown.
+   * Returns whether the job is known to be unfinished. Being claimed is not enough, because the
+   * claim is removed shortly after the outcome becomes visible.
    */
   boolean isUnfinished(JobId id) {
     return claimed(id).filter(it -> !it.job().status().isFinal()).isPresent();
   }
 
   Optional<Content> result(JobId id) {
-    // A content remembers damage, which a new upload of its file may have repaired.
+    // Skip a cached result that is marked as damaged, because a new upload may have repaired its
+    // file.
     return finished(id).map(Finished::result).filter(result -> !result.isDamaged());
   }
 

@@ -9,15 +9,15 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * The place at which the next claim of each lane begins to read. Safe for use by many threads.
+ * Tracks the position at which the next claim starts reading each lane. Thread-safe.
  *
- * <p>While any transaction holds an old snapshot, as a backup does, PostgreSQL keeps the index
- * entries of all jobs that were claimed since. A claim that began at the start of its lane would
- * visit each of their rows, and a backlog would drain ever more slowly.
+ * <p>While any transaction holds an old snapshot, as a backup does, PostgreSQL retains the index
+ * entries of all jobs claimed since then. A claim that started at the head of its lane would visit
+ * all these dead rows, so a backlog would drain more and more slowly.
  *
- * <p>A cursor is only a hint, since a job can enter its lane ahead of it, for example after a
- * backoff. So each {@link LaneScan} moves it back to the lane's first job, and so does a claim that
- * reaches the end of the lane.
+ * <p>A cursor is only a hint, because a job can enter the lane before it, for example after a
+ * backoff. Each {@link LaneScan} therefore moves the cursor back to the lane's first job, and so
+ * does a claim that reaches the end of the lane.
  */
 final class LaneCursors {
 
@@ -25,9 +25,7 @@ final class LaneCursors {
 
   private final Map<Long, Place> cursors = new BoundedMap<>(MAX_LANES);
 
-  /**
-   * A place in the order of a lane. The id matters, since a million jobs can be due at one time.
-   */
+  /** A position in a lane. The id breaks ties, because many jobs can have the same due time. */
   record Place(long dueAt, JobId id) implements Comparable<Place> {
     static final Place START = new Place(Long.MIN_VALUE, new JobId(new UUID(0, 0)));
 
@@ -37,19 +35,22 @@ final class LaneCursors {
     }
   }
 
-  /** Makes the next claim begin no later than here, even if another claim is in progress. */
+  /**
+   * Ensures that the next claim starts at or before the given position, even if another claim is in
+   * progress.
+   */
   synchronized void include(long lane, Place place) {
     cursors.merge(lane, place, Comparables::min);
   }
 
-  /** Makes the next claim begin at the start of the lane. */
+  /** Resets the cursor to the start of the lane. */
   void rewind(long lane) {
     include(lane, Place.START);
   }
 
   /**
-   * Removes the cursor for a claim, which {@linkplain #include includes} the rest of the lane
-   * afterwards.
+   * Removes and returns the lane's cursor at the start of a claim. The caller stores the new
+   * position with {@link #include} afterwards.
    */
   synchronized Place remove(long lane) {
     return requireNonNullElse(cursors.remove(lane), Place.START);

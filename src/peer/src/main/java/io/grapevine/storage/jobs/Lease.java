@@ -27,46 +27,46 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps this requester's claim on its unfinished jobs alive, and takes over the jobs of dead
- * requesters on the same database.
+ * Renews this requester's lease on its unfinished jobs, and takes over the jobs of dead requesters
+ * on the same database.
  *
  * <p>Each requester has a row in {@code owners} with an expiry time and an <em>epoch</em>, which is
  * a fencing token. The requester renews the expiry three times per lease. All times come from the
  * database's clock, so the clocks of the peers do not matter. But an expired lease does not prove
  * that its holder is dead: the process may only be paused. Safety therefore rests on the epoch.
  * Every write of a job {@linkplain #fence checks the epoch} under a row lock in its own
- * transaction, and a requester that takes over raises the epoch before it claims any job.
+ * transaction, and a requester that takes over increments the epoch before it claims any job.
  *
  * <p>For example, with a lease of 15 seconds, requester A freezes at second 0. B finds A's lease
- * expired at second 17, and again, unchanged, at second 22. It raises A's epoch and claims A's jobs
- * in groups with {@code SKIP LOCKED}, so that C can claim others at the same time. At second 40 A
- * wakes up and tries to record an outcome. The check fails, so nothing is written. A suspends its
- * jobs, registers with a new epoch, and continues those that no other requester has claimed.
+ * expired at second 17, and again, unchanged, at second 22. It increments A's epoch and claims A's
+ * jobs in groups with {@code SKIP LOCKED}, so that C can claim others at the same time. At second
+ * 40 A wakes up and tries to record an outcome. The check fails, so nothing is written. A suspends
+ * its jobs, registers with a new epoch, and resumes the jobs that no other requester has claimed.
  *
- * <p>B waits for a second look because after an outage of the database <em>all</em> leases have
- * expired. A living requester renews its lease between the two looks, and keeps its jobs. A
- * requester that stops in order ends its epoch itself and sends a {@link #HINT}, so the others need
- * no second look and do not wait for their next tick.
+ * <p>B waits for a second check because <em>all</em> leases are expired after a database outage. A
+ * live requester renews its lease between the two checks, and keeps its jobs. A requester that
+ * shuts down gracefully ends its own epoch and sends a {@link #HINT}, so the others take over
+ * immediately.
  *
- * <p>One {@link PeriodicTask} does the renewals and the take-overs, and calls the {@link
- * Ownership}. {@link Owners} has the SQL.
+ * <p>A single {@link PeriodicTask} performs the renewals and take-overs, and calls the {@link
+ * Ownership}. The SQL is in {@link Owners}.
  */
 final class Lease implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Lease.class);
 
-  /** The notification that makes the other requesters look for jobs to take over at once. */
+  /** The notification that makes the other requesters check immediately for jobs to take over. */
   static final String HINT = "owners";
 
   private static final int TICKS_PER_LEASE = 3;
 
   /**
-   * A lone requester renews less often, because a renewal is then only a health check and costs an
-   * fsync.
+   * The number of ticks between renewals if there is no other requester. A renewal is then only a
+   * health check, and each one costs an fsync.
    */
   private static final int TICKS_PER_RENEWAL_ALONE = 12;
 
-  private static final Duration CLOSE_LIMIT = Duration.ofSeconds(5);
-  private static final Duration WRITE_LIMIT = Duration.ofSeconds(60);
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(60);
 
   private final PeerId self;
   private final Database database;
@@ -78,7 +78,8 @@ final class Lease implements AutoCloseable {
   private final AtomicBoolean lost = new AtomicBoolean();
 
   /**
-   * The expired leases of others, with the {@link System#nanoTime} at which each was first seen.
+   * Other requesters' expired leases, with the {@link System#nanoTime} at which each was first
+   * seen.
    */
   private final Map<Gone, Long> suspects = new HashMap<>();
 
@@ -89,12 +90,18 @@ final class Lease implements AutoCloseable {
 
   private volatile @Nullable PeriodicTask task;
 
-  /** Whether the owner has been told of the loss. Only the task uses it. */
+  /**
+   * Whether the {@link Ownership} has been notified that the lease was lost. Accessed only by the
+   * renewal task.
+   */
   private boolean isLossReported;
 
   private long ticks;
 
-  /** When the latest renewal began, by {@link System#nanoTime}. Only the task uses it. */
+  /**
+   * The {@link System#nanoTime} at which the latest renewal started. Accessed only by the renewal
+   * task.
+   */
   private long renewedAt = System.nanoTime();
 
   Lease(PeerId self, Database database, JobStoreConfig config) {
@@ -114,18 +121,20 @@ final class Lease implements AutoCloseable {
   /** See {@link SqlBackend#requireOneNetwork}. */
   void requireOneNetwork(List<String> networkKeys) {
     write(batch -> owners.recordNetwork(batch, networkKeys));
-    List<String> strangers = owners.inOtherNetworks(networkKeys);
-    if (!strangers.isEmpty()) {
+    List<String> foreignPeers = owners.inOtherNetworks(networkKeys);
+    if (!foreignPeers.isEmpty()) {
       throw new StoreException(
-          ("The store %s is in use by peer %s, which is in another network and could not continue"
-                  + " the jobs of this peer. Let both join one network, or give this peer a"
-                  + " database of its own.")
-              .formatted(database.name(), strangers.getFirst()));
+          ("The store %s is in use by peer %s, which is in another network and could not take over"
+               + " this peer's jobs. Join both peers to the same network, or give this peer its own"
+               + " database.")
+              .formatted(database.name(), foreignPeers.getFirst()));
     }
   }
 
-  /** Renews the lease and notifies its owner of changes, until this is closed. */
-  void keep(Ownership ownership, Claims claims) {
+  /**
+   * Starts the task that renews the lease, and reports its loss and recovery to {@code ownership}.
+   */
+  void startRenewing(Ownership ownership, Claims claims) {
     PeriodicTask renewals =
         new PeriodicTask(
             "store-lease",
@@ -143,9 +152,9 @@ final class Lease implements AutoCloseable {
   }
 
   /**
-   * Makes the transaction fail unless our epoch is current when it commits.
+   * Fences the transaction, so that it commits only if this requester's epoch is still current.
    *
-   * @throws Owners.EpochOverException if it is over
+   * @throws Owners.EpochOverException if the epoch has ended
    */
   void fence(WriteBatch batch) throws SQLException {
     if (lost.get()) {
@@ -161,13 +170,13 @@ final class Lease implements AutoCloseable {
   }
 
   /**
-   * Makes the transaction wait until all earlier ones of this requester have ended.
+   * Blocks until all earlier transactions of this requester have finished.
    *
-   * @throws Owners.EpochOverException if the epoch is over
+   * @throws Owners.EpochOverException if the epoch has ended
    */
-  void outwait(WriteBatch batch) throws SQLException {
+  void awaitEarlierTransactions(WriteBatch batch) throws SQLException {
     fence(batch);
-    owners.outwait(batch, epoch);
+    owners.awaitEarlierTransactions(batch, epoch);
   }
 
   /** See {@link Owners#isFenced}. */
@@ -186,7 +195,8 @@ final class Lease implements AutoCloseable {
     }
     if (lost.get() && !isLossReported) {
       LOG.warn(
-          "Peer {} did not renew its lease in time. Its jobs stop until it has a new one.",
+          "Peer {} did not renew its lease in time. Its jobs are suspended until it acquires a new"
+              + " lease.",
           self.toShortString());
       claims.markAllBroken();
       ownership.lost();
@@ -235,7 +245,8 @@ final class Lease implements AutoCloseable {
   }
 
   /**
-   * Takes over jobs of others, only some at a time, since this lease must be renewed meanwhile.
+   * Takes over a limited number of jobs from dead requesters, so that this lease can be renewed
+   * between batches.
    *
    * @return whether there may be more
    */
@@ -274,7 +285,8 @@ final class Lease implements AutoCloseable {
   }
 
   /**
-   * A requester that is only busy must not lose its lease because this task waits behind its jobs.
+   * Submits a write that jumps the writer's queue, so that a busy requester does not lose its lease
+   * by waiting behind its own job writes.
    */
   private void writeUrgently(Write write) {
     await(writer.submitUrgent(write));
@@ -282,13 +294,13 @@ final class Lease implements AutoCloseable {
 
   private static void await(CompletableFuture<Void> write) {
     try {
-      write.orTimeout(WRITE_LIMIT.toMillis(), TimeUnit.MILLISECONDS).join();
+      write.orTimeout(WRITE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS).join();
     } catch (CompletionException failed) {
       throw failed.getCause() instanceof RuntimeException own ? own : failed;
     }
   }
 
-  /** Releases the lease, so that others can take over the unfinished jobs at once. */
+  /** Releases the lease, so that other requesters can take over the unfinished jobs immediately. */
   @Override
   public void close() {
 
@@ -297,7 +309,7 @@ final class Lease implements AutoCloseable {
       long current = epoch;
       writer
           .submit(batch -> owners.release(batch, current))
-          .orTimeout(CLOSE_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+          .orTimeout(CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
           .join();
       database.notifications().publish(HINT);
     } catch (CompletionException unreachable) {

@@ -18,16 +18,16 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * What the check of a list of children has found.
+ * The result of validating a list of children.
  *
  * @param children the number of children, without the last step
- * @param bytes the size in bytes of the list or of its payloads, whichever is more. The common
- *     members of a batch are copied into each item. A file counts once, and not at all if the
- *     parent's payload has it.
+ * @param bytes the size in bytes of the list or of its payloads, whichever is larger. A batch's
+ *     shared fields count once per item. Each file counts once, and not at all if it is also in the
+ *     parent's payload.
  */
 record ListSummary(int children, boolean hasLastStep, long bytes) {
 
-  /** The list is invalid or too large, so its parent fails for good. */
+  /** Signals that the list is invalid or too large, which fails its parent permanently. */
   static final class RefusedException extends RuntimeException {
     RefusedException(String detail) {
       super(detail);
@@ -35,9 +35,9 @@ record ListSummary(int children, boolean hasLastStep, long bytes) {
   }
 
   /**
-   * Reads a list, and stops once it has more than {@link JobTrees#MAX_JOBS} children.
+   * Validates a list of children. Stops reading once there are more than {@link JobTrees#MAX_JOBS}.
    *
-   * @throws RefusedException at the first wrong entry
+   * @throws RefusedException at the first invalid entry
    */
   static ListSummary check(Content list, Job parent, ChildPolicy policy) throws IOException {
     ChildList entries = new ChildList(list, parent.spec().type(), 0);
@@ -48,7 +48,7 @@ record ListSummary(int children, boolean hasLastStep, long bytes) {
       for (Child child; children <= JobTrees.MAX_JOBS && (child = entries.next()) != null; ) {
         Optional<String> refusal =
             hasLastStep
-                ? Optional.of("is a last step, but others follow it")
+                ? Optional.of("is a last step, but is not the final entry of the list")
                 : refusal(parent, child, policy);
         if (refusal.isPresent()) {
           throw refused(children + 1, refusal.get());
@@ -85,13 +85,13 @@ record ListSummary(int children, boolean hasLastStep, long bytes) {
         && child.resultsIn() != null
         && JoinedResults.wouldReplace(child.payload(), child.resultsIn())) {
       return Optional.of(
-          "has a value in the member that gets the results; leave it out, or make it null");
+          "has a value in the field that receives the results; omit that field or set it to null");
     }
     return needsResultsIn == (child.resultsIn() != null)
         ? policy.refusal(parent, child)
         : Optional.of(
-            "needs resultsIn exactly if it is a last step whose payload is an object of further"
-                + " arguments");
+            "must have resultsIn if and only if it is a last step whose payload is an object with"
+                + " additional arguments");
   }
 
   private static RefusedException refused(int place, String reason) {

@@ -12,9 +12,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The table of requesters and their leases. A requester that registers gets a new epoch. Its writes
- * are committed only while that epoch is current, which a lock on its row guarantees. Another
- * requester that finds the lease expired first ends the epoch (fencing) and then claims jobs.
+ * Accesses the table of requesters and their leases. A requester that registers gets a new epoch.
+ * Its writes are committed only while that epoch is current, which a lock on its row guarantees.
+ * Another requester that finds the lease expired first ends the epoch (fencing) and then claims
+ * jobs.
  */
 final class Owners {
   private static final Duration MAX_SILENCE = Duration.ofDays(1);
@@ -47,16 +48,19 @@ final class Owners {
     return epoch.isEmpty() ? 0 : epoch.getFirst();
   }
 
-  /** Checks that the epoch is current. If it is, it cannot end before this transaction ends. */
+  /**
+   * Checks that the epoch is current. If so, a row lock keeps it current until this transaction
+   * ends.
+   */
   void hold(WriteBatch batch, long epoch, Runnable ifOver) throws SQLException {
     batch.defer(sql.get("hold").with("peer", self).with("epoch", epoch), ifOver);
   }
 
   /**
-   * Waits for the end of every transaction that holds our epoch. The server may commit one after
-   * its connection was closed.
+   * Blocks until every transaction that holds a lock on this epoch has finished. The server may
+   * commit such a transaction even after its connection was closed.
    */
-  void outwait(WriteBatch batch, long epoch) throws SQLException {
+  void awaitEarlierTransactions(WriteBatch batch, long epoch) throws SQLException {
     batch.exists(sql.get("outwait").with("peer", self).with("epoch", epoch));
   }
 
@@ -74,7 +78,10 @@ final class Owners {
         EpochOverException::new);
   }
 
-  /** Ends the epoch and the lease, so that others can claim the unfinished jobs at once. */
+  /**
+   * Ends the epoch and the lease, so that other requesters can claim the unfinished jobs
+   * immediately.
+   */
   void release(WriteBatch batch, long epoch) throws SQLException {
     batch.add(sql.get("release").with("peer", self).with("epoch", epoch));
   }
@@ -84,8 +91,8 @@ final class Owners {
   }
 
   /**
-   * The live peers that share none of these network keys. Peers without any key count as one
-   * network.
+   * Returns the live peers that share none of these network keys. Peers without any key count as
+   * one network.
    */
   List<String> inOtherNetworks(List<String> keys) {
     List<String> own = keys.isEmpty() ? List.of("") : keys;
@@ -101,7 +108,7 @@ final class Owners {
         .toList();
   }
 
-  /** Ends the epoch of another requester, unless it renewed its lease since. */
+  /** Ends the epoch of another requester, unless it has renewed its lease in the meantime. */
   void fence(WriteBatch batch, Gone gone) throws SQLException {
     batch.add(
         sql.get("fence")
@@ -111,8 +118,8 @@ final class Owners {
   }
 
   /**
-   * Deletes the requesters without jobs that have stopped, or have been silent for a day. A silent
-   * one is fenced first, so that it cannot store a job while it is deleted.
+   * Deletes requesters that have no unfinished jobs, and that have shut down or not renewed their
+   * lease for a day. They are fenced first, so that they cannot store a job during the deletion.
    */
   void deleteOld(WriteBatch batch) throws SQLException {
     batch.execute(
@@ -123,7 +130,7 @@ final class Owners {
             .with("max_silence_millis", MAX_SILENCE.toMillis()));
   }
 
-  /** Other requesters whose lease has expired and that have unfinished jobs. */
+  /** Returns the other requesters that have unfinished jobs and an expired lease. */
   List<Gone> gone(WriteBatch batch) throws SQLException {
 
     return batch.query(
@@ -136,7 +143,10 @@ final class Owners {
                 row.getInt("fenced") != 0));
   }
 
-  /** Whether a requester is fenced. If it is, it cannot register before this transaction ends. */
+  /**
+   * Whether a requester is fenced. If so, a row lock keeps it from registering again until this
+   * transaction ends.
+   */
   boolean isFenced(WriteBatch batch, String peer) throws SQLException {
     return batch.exists(sql.get("is_fenced").with("peer", peer));
   }
@@ -144,11 +154,13 @@ final class Owners {
   /**
    * Another requester whose lease has expired.
    *
-   * @param isFenced whether its epoch was ended already
+   * @param isFenced whether its epoch has already been ended
    */
   record Gone(String peer, long epoch, long leaseUntil, boolean isFenced) {}
 
-  /** Another requester has ended our epoch, since our lease had expired. */
+  /**
+   * Signals that another requester has ended this requester's epoch because its lease had expired.
+   */
   static final class EpochOverException extends RuntimeException {
 
     EpochOverException() {

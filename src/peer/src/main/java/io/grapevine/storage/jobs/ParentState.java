@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * How far a {@link ParentStep} has come, and what it does next. It makes all decisions of a parent,
- * and knows neither the store nor a clock. It is stored as JSON in the column {@code state}, so a
- * crash repeats at most one step.
+ * The state machine of a parent job, which decides what the next {@link ParentStep} does. It
+ * accesses neither the store nor a clock. It is persisted as JSON in the column {@code state}, so
+ * at most one step is repeated after a crash.
  *
  * <pre>
  * CHECKING -> EXPANDING -> WAITING -> JOINING -> WAITING (for the last step) -> ENDING
@@ -34,26 +34,30 @@ final class ParentState {
 
   /** The next step. A phase with nothing to do is skipped. */
   enum Phase {
-    /** It reads the whole list, which may be refused. */
+    /** The parent validates its entire list of children, and may reject it. */
     CHECKING,
-    /** It turns the entries of the list into jobs. */
+    /** The parent creates a child job for each list entry. */
     EXPANDING,
     /**
-     * A retry that was stopped adopts the remaining children of the job that it repeats, as they
-     * are. The next retry would otherwise run those again that have succeeded.
+     * The parent is a retry that was stopped. It adopts the original job's remaining children
+     * unchanged, because otherwise a later retry would rerun the children that have already
+     * succeeded.
      */
     INHERITING,
-    /** It passes its stop on to the children. */
+    /** The parent was stopped, and cancels its children. */
     CANCELLING,
-    /** Some children have not ended. */
+    /** The parent waits for its unfinished children. */
     WAITING,
-    /** All children have succeeded. Their results go to the last step, or end the parent. */
+    /**
+     * All children have succeeded. Their joined results become the last step's payload, or else the
+     * parent's result.
+     */
     JOINING,
-    /** It ends with its stop, with the failure of a child, or with the result of its last step. */
+    /** The parent finishes with its stop reason, a child's failure, or its last step's result. */
     ENDING
   }
 
-  /** So many pairs of a type and a version of the code are counted. */
+  /** Maximum number of distinct combinations of work type and code version that are counted. */
   private static final int MAX_VERSIONS = 32;
 
   private record FailedChild(JobId job, JobStatus outcome) {}
@@ -62,12 +66,12 @@ final class ParentState {
   private @Nullable ListSummary summary;
   private long offset;
 
-  // These count children, without the last step.
+  // These counters exclude the last step.
   private int made;
   private int succeeded;
   private int failed;
 
-  /** The jobs whose end has not been counted, which includes the last step. */
+  /** The number of children, including the last step, whose completion has not been counted yet. */
   private int open;
 
   private long bytes;
@@ -87,7 +91,7 @@ final class ParentState {
     return JSON.writeValueAsString(this);
   }
 
-  // What has happened
+  // State transitions
 
   void checked(ListSummary found) {
     summary = found;
@@ -95,7 +99,7 @@ final class ParentState {
   }
 
   /**
-   * So many further entries have a job.
+   * Records that jobs were created for the given number of additional list entries.
    *
    * @param nextOffset the position of the next entry in the list, in bytes
    */
@@ -106,7 +110,10 @@ final class ParentState {
     enter(Phase.EXPANDING);
   }
 
-  /** So many further children were adopted. Zero means that none is left to adopt. */
+  /**
+   * Records that the given number of additional children were adopted. Zero means that none are
+   * left to adopt.
+   */
   void inherited(int children) {
     made += children;
     open += children;
@@ -125,9 +132,9 @@ final class ParentState {
   }
 
   /**
-   * Counts the end of a child or of the last step.
+   * Records that a child or the last step has finished.
    *
-   * @param size the room that it takes in the store, in bytes
+   * @param size the number of bytes that the job occupies in the store
    * @return the child's position in the order of completion, from 1, or -1 for the last step
    */
   int ended(JobId job, JobStatus outcome, long size) {
@@ -148,7 +155,7 @@ final class ParentState {
     return succeeded + failed;
   }
 
-  /** Counts the version of the code with which a child has ended. */
+  /** Records the code version that a finished child ran with. */
   void ranWith(String type, String version) {
     if (codeVersions.getOrDefault(type, Map.of()).containsKey(version)
         || codeVersions.values().stream().mapToInt(Map::size).sum() < MAX_VERSIONS) {
@@ -157,11 +164,13 @@ final class ParentState {
   }
 
   /**
-   * The parent was cancelled, or its timeout has passed. The first such reason counts. A retry
-   * ignores it until it has checked its list, which the next retry needs.
+   * Stops the parent because it was cancelled, timed out or ran out of disk space. Only the first
+   * reason is recorded. If the parent is a retry, it ignores the request until it has validated its
+   * list of children, because a later retry needs that list.
    *
-   * @param isRetry whether it has its list from a job that it repeats
-   * @param isBlocked whether its latest step has failed. It then does not wait for that check.
+   * @param isRetry whether the parent inherited its list from the job that it retries
+   * @param isBlocked whether the parent's latest step has failed, in which case it stops without
+   *     validating its list
    */
   void askedToStop(Failure reason, boolean isRetry, boolean isBlocked) {
     if (stop == null && (phase != Phase.CHECKING || !isRetry || isBlocked)) {
@@ -170,7 +179,10 @@ final class ParentState {
     }
   }
 
-  /** Its list was refused, or its data is damaged. This replaces an earlier reason to stop. */
+  /**
+   * Stops the parent because its list was rejected or its data is corrupt. This overrides any
+   * earlier stop reason.
+   */
   void aborted(Failure reason) {
     stop = reason;
     enter(Phase.CANCELLING);
@@ -199,7 +211,10 @@ final class ParentState {
     return phase;
   }
 
-  /** When the next step is due if no child ends before; null for never. */
+  /**
+   * Returns when the next step is due unless a child finishes earlier, or null to wait only for the
+   * children.
+   */
   @Nullable Instant wakeAt(Instant now, Instant timeout) {
     if (phase != Phase.WAITING) {
       return now;
@@ -207,20 +222,26 @@ final class ParentState {
     return stop == null ? timeout : null;
   }
 
-  /** Whether a retry adopts an earlier child that has ended so, in place of running it again. */
+  /**
+   * Returns whether a retry adopts an earlier child with the given status, instead of running it
+   * again.
+   */
   boolean adopts(JobStatus earlier) {
     return earlier == JobStatus.SUCCEEDED || phase == Phase.INHERITING;
   }
 
-  /** Whether a parent that ends now keeps its list for a retry. A bad list is not kept. */
+  /**
+   * Returns whether the parent retains its list for a retry if it finishes now. An invalid or
+   * corrupt list is not retained.
+   */
   boolean keepsList() {
     return summary != null
         && (stop == null ? firstFailed != null : stop.code() != FailureCode.INTERNAL);
   }
 
-  // What the steps and the clients read
+  // Accessors
 
-  /** Absent until the list has been accepted. */
+  /** Returns the list's summary, or null until the list has been validated. */
   @Nullable ListSummary summary() {
     return summary;
   }
@@ -233,12 +254,12 @@ final class ParentState {
     return made;
   }
 
-  /** The position in the list of the first entry that is no job yet, in bytes. */
+  /** Returns the byte offset of the first list entry that has no job yet. */
   long offset() {
     return offset;
   }
 
-  /** The highest place that has a job. */
+  /** Returns the 1-based position of the last child created so far, including the last step. */
   int lastPlace() {
     return made + (lastStep == null ? 0 : 1);
   }
@@ -247,7 +268,7 @@ final class ParentState {
     return cancelledUpTo;
   }
 
-  /** The room that the children take in the store, in bytes. */
+  /** Returns the number of bytes that the children occupy in the store. */
   long bytes() {
     return bytes;
   }
@@ -256,12 +277,18 @@ final class ParentState {
     return lastStep;
   }
 
-  /** The first child that has failed. One that was only cancelled gives way to any other. */
+  /**
+   * Returns the first failed child. A cancelled child is returned only if no child has failed for
+   * another reason.
+   */
   @Nullable JobId firstFailed() {
     return firstFailed == null ? null : firstFailed.job();
   }
 
-  /** Why the parent ends whatever its children do. It then makes no more of them. */
+  /**
+   * Returns the reason why the parent was stopped, or null. A stopped parent creates no more
+   * children, and fails regardless of their outcomes.
+   */
   @Nullable Failure stop() {
     return stop;
   }

@@ -9,7 +9,7 @@ import io.grapevine.coordination.tree.ChildPolicy;
 import io.grapevine.coordination.tree.JobTrees;
 import io.grapevine.coordination.tree.JoinedResults;
 import io.grapevine.files.DiskFullException;
-import io.grapevine.files.DiskRoom;
+import io.grapevine.files.DiskSpace;
 import io.grapevine.files.FileFolder;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Concurrency;
@@ -58,38 +58,44 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.core.RowMapper;
 
 /**
- * One step of a job that waits for its children: it checks the list, makes some children, counts
- * those that have ended, and in the end joins their results. {@code docs/develop/children.md} has
- * the design.
+ * Runs one step of a parent job. Over successive steps, a parent validates its list of children,
+ * creates them in chunks, counts those that have finished, and finally joins their results. See
+ * {@code docs/develop/children.md} for the design.
  *
- * <p>The {@link ParentState} decides which step it is. Each step reads what it needs, tells the
- * state what it has done, and then {@linkplain #commit commits} that state together with its rows.
- * The commit is a compare-and-set on the parent's version. For example, a requester dies after it
- * has stored children 501 to 1 000. Its successor reads the offset of entry 1 001. And if the first
- * one was only frozen, and tries that same portion when it wakes up, one of the two commits finds
- * another version and stores nothing.
+ * <p>The {@link ParentState} determines which step runs. Each step reads what it needs, updates the
+ * state, and then {@linkplain #commit commits} the state together with its rows. The commit is a
+ * compare-and-set on the parent's version. For example, if a requester dies after storing children
+ * 501 to 1,000, the requester that takes over resumes at entry 1,001. If the first requester was
+ * only frozen and later tries to store the same chunk, one of the two commits sees a different
+ * version and stores nothing.
  */
 final class ParentStep {
-  /** The most children in one transaction. */
-  static final int PORTION = 500;
+  /** Maximum number of children per transaction. */
+  static final int MAX_CHILDREN_PER_STEP = 500;
 
-  static final int PORTION_BYTES = 4 << 20;
+  static final int MAX_BYTES_PER_STEP = 4 << 20;
 
-  /** Each line in a list of files becomes a row, which costs about so many times its length. */
+  /**
+   * The approximate size of a file's database row, as a multiple of the length of its line in the
+   * file list.
+   */
   private static final int FILE_ROW_WEIGHT = 16;
 
-  /** The most levels of children below a root. */
+  /** Maximum depth of a job tree below its root. */
   private static final int MAX_DEPTH = 16;
 
   /**
-   * So many items of one {@linkplain io.grapevine.work.PayloadInspector#group group} run at once.
+   * Maximum number of items of one {@linkplain io.grapevine.work.PayloadInspector#group group} that
+   * run concurrently.
    */
   private static final int GROUP_LIMIT = 4;
 
-  /** What retention counts for the rows of a child, in bytes. */
+  /**
+   * The estimated overhead of a child's rows in bytes, which counts towards the retention limits.
+   */
   private static final int ROW_BYTES = 1 << 10;
 
-  /** What all parents of one requester use. */
+  /** The dependencies shared by all parent steps of one requester. */
   record Context(
       PeerId self,
       SqlBackend backend,
@@ -101,7 +107,10 @@ final class ParentStep {
       return backend.database();
     }
 
-    /** Runs statements with the planner settings of the writer, and waits for their commit. */
+    /**
+     * Runs statements in the writer's transaction, so that its planner settings apply, and waits
+     * for the commit.
+     */
     <T> T call(GroupWriter.Call<T> call) {
       return StoreFailures.join(database().writer().call(call));
     }
@@ -119,7 +128,7 @@ final class ParentStep {
       @Nullable String cancellation,
       Instant expiresAt) {}
 
-  /** A child whose end the parent has not counted yet. */
+  /** A finished child that the parent has not counted yet. */
   private record Uncounted(
       JobId job,
       JobStatus outcome,
@@ -129,8 +138,8 @@ final class ParentStep {
       @Nullable String codeVersion,
       boolean isOutOfSpace) {}
 
-  /** The parent's row has changed since it was read, so the step has to begin anew. */
-  static final class OvertakenException extends RuntimeException {}
+  /** Signals that the parent's row has changed since it was read, so the step must be restarted. */
+  static final class VersionConflictException extends RuntimeException {}
 
   private final Context context;
   private final JobTables tables;
@@ -141,7 +150,7 @@ final class ParentStep {
   private String committed;
   private long version;
 
-  /** The rows and the new children of the next commit. */
+  /** The writes and the new children that are pending for the next commit. */
   private final List<Write> writes = new ArrayList<>();
 
   private final List<JobEvent.Submitted> children = new ArrayList<>();
@@ -158,7 +167,7 @@ final class ParentStep {
   }
 
   /**
-   * @param isStalled whether its steps have found no room for too long, so that it has to fail
+   * @param isStalled whether the parent has been out of disk space for too long, and must fail
    */
   static void takeStep(Context context, JobId id, boolean isStalled) throws IOException {
     for (Row row :
@@ -183,8 +192,9 @@ final class ParentStep {
   }
 
   /**
-   * Makes a parent ours whose requester has lost its lease. Without this, all other requesters
-   * would take its steps, and each commit of one would undo the join that another is working on.
+   * Takes over a parent whose requester has lost its lease. Without a single owner, all other
+   * requesters would run its steps concurrently, and each commit would invalidate a join in
+   * progress elsewhere.
    */
   private static void takeOver(Context context, JobId id, Row row) throws IOException {
     PeerId self = context.self();
@@ -239,7 +249,9 @@ final class ParentStep {
     }
   }
 
-  /** Drops the step that has failed. The next step cancels the children. */
+  /**
+   * Discards the failed step's changes and stops the parent. The next step cancels the children.
+   */
   private void abort(Failure failure) {
     writes.clear();
     children.clear();
@@ -251,7 +263,8 @@ final class ParentStep {
   private void advance() throws IOException {
     reasonToStop().ifPresent(reason -> state.askedToStop(reason, isRetry(), row.isBlocked()));
     count();
-    // The stop and the counts are stored even if the step fails, and a join reads them.
+    // Commit the stop reason and the counts first, because they must survive a failure of the step,
+    // and a join reads them from the store.
     if (state.phase() == Phase.WAITING || !state.toJson().equals(committed)) {
       commit();
     }
@@ -280,11 +293,13 @@ final class ParentStep {
         ? Optional.empty()
         : Optional.of(
             Failure.transientFailure(
-                FailureCode.DEADLINE_EXCEEDED,
-                "The job's timeout has passed before its children had ended."));
+                FailureCode.DEADLINE_EXCEEDED, "The job timed out before its children finished."));
   }
 
-  /** Whether it has its list from the job that it repeats, and not from an attempt of its own. */
+  /**
+   * Returns whether the parent inherited its list from the job that it retries, instead of
+   * producing it in its own attempt.
+   */
   private boolean isRetry() {
     return spec.options().retryOf() != null && job.job().attempts().isEmpty();
   }
@@ -315,7 +330,7 @@ final class ParentStep {
               return isCurrent;
             });
     if (!isStored) {
-      throw new OvertakenException();
+      throw new VersionConflictException();
     }
     version++;
     committed = next;
@@ -339,18 +354,19 @@ final class ParentStep {
   private void check() throws IOException {
     Content list = list();
     if (row.depth() > MAX_DEPTH) {
-      throw new RefusedException("a tree has at most %s levels of children".formatted(MAX_DEPTH));
+      throw new RefusedException(
+          "a tree may have at most %s levels of children".formatted(MAX_DEPTH));
     }
     ListSummary summary = ListSummary.check(list, job.job(), context.policy());
     state.checked(summary);
-    // An empty list counts too, or a chain of last steps would be free.
+    // An empty list counts as one job. Otherwise an endless chain of last steps could bypass the
+    // limit.
     int jobs = Math.max(1, summary.children());
     long bytes = summary.bytes();
     long maxBytes = context.policy().maxTreeBytes();
     RefusedException tooLarge =
         new RefusedException(
-            "the lists of a tree have at most %s jobs and %s bytes"
-                .formatted(JobTrees.MAX_JOBS, maxBytes));
+            "a tree may have at most %s jobs and %s bytes".formatted(JobTrees.MAX_JOBS, maxBytes));
     writes.add(
         batch ->
             batch.addRequired(
@@ -379,9 +395,10 @@ final class ParentStep {
   }
 
   /**
-   * Commits with a further entry of the parent's own history. The job is claimed only within that
-   * transaction, and only after the other writes of its group have read. A comparison of the {@link
-   * Claims} would otherwise take it for a forgotten job, and continue it after its end.
+   * Appends an event to the parent's history and commits. The parent is claimed only within that
+   * transaction, and only after the other writes in the same group commit have done their reads.
+   * Otherwise the reconciliation in {@link Claims} could mistake it for a lost job, and resume it
+   * after it has finished.
    */
   private void record(JobEvent event, @Nullable Content result) {
     var _ = job.add(event, result);
@@ -398,16 +415,16 @@ final class ParentStep {
     var _ = job.written(change);
   }
 
-  // Making children
+  // Creating children
 
   private void expand() throws IOException {
     int place = state.made();
-    int end = Math.min(state.listed(), place + PORTION);
+    int end = Math.min(state.listed(), place + MAX_CHILDREN_PER_STEP);
     Map<Integer, Job> earlier = earlierChildren(place, end);
     JobOptions earlierOptions = earlierOptions();
     Content list = list();
     ChildList entries = new ChildList(list, spec.type(), state.offset());
-    for (long bytes = 0; place < end && bytes < PORTION_BYTES; ) {
+    for (long bytes = 0; place < end && bytes < MAX_BYTES_PER_STEP; ) {
       Child child = requireNonNull(entries.next());
       Job before = earlier.get(++place);
       if (!adopt(place, before)) {
@@ -424,8 +441,8 @@ final class ParentStep {
   }
 
   /**
-   * Leaves the files of the list to the children, so that each goes when its children have
-   * succeeded. A retry needs only those of the children that have failed.
+   * Drops the parent's references to its children's files, so that each file is deleted once the
+   * children that use it have succeeded. A retry needs only the files of the failed children.
    */
   private void leaveFilesToChildren(Content list, @Nullable Child lastStep) {
     FileList needed = lastStep == null ? FileList.EMPTY : lastStep.payload().files();
@@ -438,7 +455,8 @@ final class ParentStep {
 
   private void inherit() {
     int place = state.made();
-    Map<Integer, Job> earlier = earlierChildren(place, Math.min(state.listed(), place + PORTION));
+    Map<Integer, Job> earlier =
+        earlierChildren(place, Math.min(state.listed(), place + MAX_CHILDREN_PER_STEP));
     while (adopt(place + 1, earlier.get(place + 1))) {
       place++;
     }
@@ -446,7 +464,10 @@ final class ParentStep {
     commit();
   }
 
-  /** Makes an earlier child ours, or returns false if it is gone or has to run again. */
+  /**
+   * Adopts a child of the retried job. Returns false if that child no longer exists or must run
+   * again.
+   */
   private boolean adopt(int place, @Nullable Job earlier) {
     if (earlier == null || !state.adopts(earlier.status())) {
       return false;
@@ -457,7 +478,7 @@ final class ParentStep {
     return true;
   }
 
-  /** The children of the job that this one retries, by their places. */
+  /** Returns the retried job's children in the given range, by position. */
   private Map<Integer, Job> earlierChildren(int after, int end) {
     Map<Integer, Job> byPlace = new HashMap<>();
     JobId repeated = isRetry() ? spec.options().retryOf() : null;
@@ -511,10 +532,11 @@ final class ParentStep {
 
   private JobId insert(Child child) throws IOException {
     Content payload = child.payload();
-    // Its files are in the store already, and so is all of a last step.
+    // Only large inline parts need new disk space. The child's files are already stored, and so is
+    // the entire payload of a last step.
     long newBytes =
         state.phase() == Phase.JOINING ? 0 : payload.largeParts().mapToLong(Blob::size).sum();
-    DiskRoom disk = context.database().room();
+    DiskSpace disk = context.database().diskSpace();
     if (!disk.fitsResult(ROW_BYTES + 1 + payload.inlineSize())
         || newBytes > Math.max(0, disk.aboveReserve())) {
       throw new DiskFullException(payload.body().size(), null);
@@ -539,10 +561,10 @@ final class ParentStep {
                     .with("job", child)));
   }
 
-  // Children that end
+  // Cancelling and counting children
 
   private void cancelChildren() {
-    int end = Math.min(state.lastPlace(), state.cancelledUpTo() + PORTION);
+    int end = Math.min(state.lastPlace(), state.cancelledUpTo() + MAX_CHILDREN_PER_STEP);
     String reason =
         "Its parent %s has ended. %s".formatted(spec.id(), requireNonNull(state.stop()).detail());
     for (JobId child : childrenBetween(spec.id(), state.cancelledUpTo(), end)) {
@@ -572,7 +594,9 @@ final class ParentStep {
         context.call(
             batch ->
                 batch.query(
-                    sql("uncounted_children").with("parent", spec.id()).with("limit", PORTION),
+                    sql("uncounted_children")
+                        .with("parent", spec.id())
+                        .with("limit", MAX_CHILDREN_PER_STEP),
                     mapper))) {
       Optional.ofNullable(child.codeVersion()).ifPresent(it -> state.ranWith(child.type(), it));
       int sequence = state.ended(child.job(), child.outcome(), child.bytes() + ROW_BYTES);
@@ -585,14 +609,15 @@ final class ParentStep {
                     .with("place", child.place())
                     .with("ended", sequence));
           });
-      // Its siblings would only wait for the same space, and hold up the next tree meanwhile.
+      // If the child failed for lack of disk space, stop the parent. Otherwise the remaining
+      // children would wait for space too, and hold up the next job tree.
       if (child.isOutOfSpace() && !spec.isBatch()) {
         state.askedToStop(StalledTrees.NO_SPACE, isRetry(), false);
       }
     }
   }
 
-  // The end
+  // Finishing the parent
 
   private void join() throws IOException {
     if (!requireNonNull(state.summary()).hasLastStep()) {
@@ -617,15 +642,15 @@ final class ParentStep {
     String error = Optional.ofNullable(child).flatMap(Job::error).orElse(failure.detail());
     String where =
         first.equals(state.lastStep())
-            ? "The last step has failed, which is job %s.".formatted(first)
-            : "%s of %s children have failed, first job %s."
+            ? "The last step failed (job %s).".formatted(first)
+            : "%s of %s children have failed, starting with job %s."
                 .formatted(state.counts(0).failed(), state.listed(), first);
     return new Failure(FailureCode.WORK_FAILED, error + "\n" + where, failure.retryable());
   }
 
-  /** Stores the results of the children as one content. */
+  /** Joins the children's results into a single {@link Content}, and stores its blobs. */
   private Content joinedResults(@Nullable String member, Content arguments) throws IOException {
-    try (FileFolder.Scope files = context.database().folder().open(DiskRoom::aboveReserve);
+    try (FileFolder.Scope files = context.database().folder().open(DiskSpace::aboveReserve);
         JoinedResults joined = new JoinedResults(files, member)) {
       for (int place = 0; place < state.made(); place += SqlJobTrees.PAGE) {
         for (JobTrees.Ended child : context.trees().inOrder(spec.id(), place)) {
@@ -634,7 +659,7 @@ final class ParentStep {
       }
       Content all = joined.finish(arguments);
       if (all.hasBlobs()) {
-        // The files of the children are in the store already.
+        // The children's files are already in the store.
         tables.files.put(
             spec.id(), all.files(), all.blobs().filter(it -> files.holds(it.digest(), it.size())));
       }
@@ -669,7 +694,7 @@ final class ParentStep {
               it.usage(),
               requireNonNull(start.signature()));
     } else if (result != null) {
-      // No worker had this job, so its receipt names the requester, and is not signed.
+      // No worker ran this job, so its receipt lists the requester as the worker and is unsigned.
       Usage usage = new Usage(Duration.ZERO, spec.payload().size(), result.size());
       receipt =
           new Receipt(

@@ -24,37 +24,41 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The task that finds the parents with a step to take, and lets a few of them take it at a time. So
- * one that joins gigabytes holds up no other.
+ * The background task that finds parents with a pending step and runs those steps. Several steps
+ * run concurrently, so a parent that joins gigabytes of results does not block the others.
  */
 final class ParentWatch implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ParentWatch.class);
 
-  /** The notification that makes the other requesters look at once. */
+  /** The notification that makes the other requesters poll immediately. */
   private static final String HINT = "parents";
 
   private static final Duration INTERVAL = Duration.ofSeconds(1);
-  private static final int MAX_AT_ONCE = 4;
+  private static final int MAX_CONCURRENT_STEPS = 4;
 
-  /** The delay between two steps of one parent, in which the ends of its children gather. */
+  /**
+   * The delay between two steps of one parent, so that finished children are counted in batches.
+   */
   private static final Duration STEP_DELAY = Duration.ofMillis(20);
 
   private static final Duration RETRY_DELAY = Duration.ofSeconds(2);
 
   private final ParentStep.Context context;
-  private final PeriodicTask task = PeriodicTask.every(INTERVAL, "store-parents", this::look);
+  private final PeriodicTask task = PeriodicTask.every(INTERVAL, "store-parents", this::poll);
   private final ExecutorService threads =
       Executors.newFixedThreadPool(
-          MAX_AT_ONCE, Thread.ofPlatform().name("store-parent-", 1).daemon().factory());
+          MAX_CONCURRENT_STEPS, Thread.ofPlatform().name("store-parent-", 1).daemon().factory());
 
-  /** The parents that take a step, wait for one, or rest after one. */
+  /** The parents whose step is queued or running, or that are in the delay after a step. */
   private final Set<JobId> busy = ConcurrentHashMap.newKeySet();
 
-  /** The parents whose latest step has failed, which was logged. */
+  /**
+   * The parents whose latest step has failed. Used to log only the first of consecutive failures.
+   */
   private final Set<JobId> failing = ConcurrentHashMap.newKeySet();
 
-  /** Since when each step of a parent has failed for lack of room. */
-  private final Map<JobId, Instant> withoutRoom = new ConcurrentHashMap<>();
+  /** For each parent that is out of disk space, the time at which its steps started to fail. */
+  private final Map<JobId, Instant> outOfSpaceSince = new ConcurrentHashMap<>();
 
   ParentWatch(ParentStep.Context context) {
     this.context = context;
@@ -65,7 +69,10 @@ final class ParentWatch implements AutoCloseable {
     task.start();
   }
 
-  /** Lets all requesters look, because this parent or any may have a step to take. */
+  /**
+   * Wakes this task on all requesters, because the given parent (or any parent, if null) may have a
+   * pending step.
+   */
   void wake(@Nullable JobId parent) {
     if (parent == null || !busy.contains(parent)) {
       task.wake();
@@ -73,7 +80,7 @@ final class ParentWatch implements AutoCloseable {
     }
   }
 
-  private void look() {
+  private void poll() {
     Instant now = context.clock().instant();
     Sql due =
         context
@@ -92,22 +99,25 @@ final class ParentWatch implements AutoCloseable {
   private void takeStep(JobId parent) {
     Duration delay = RETRY_DELAY;
     Instant now = context.clock().instant();
-    Instant stalledAt = requireNonNullElse(withoutRoom.remove(parent), now);
+    Instant stalledAt = requireNonNullElse(outOfSpaceSince.remove(parent), now);
     try {
-      ParentStep.takeStep(context, parent, stalledAt.plus(StalledTrees.PATIENCE).isBefore(now));
+      ParentStep.takeStep(
+          context, parent, stalledAt.plus(StalledTrees.STALL_TIMEOUT).isBefore(now));
       failing.remove(parent);
       delay = STEP_DELAY;
-    } catch (ParentStep.OvertakenException _) {
+    } catch (ParentStep.VersionConflictException _) {
       delay = STEP_DELAY;
     } catch (IOException | RuntimeException failure) {
       Cause obstacle = obstacle(parent, failure);
       if (obstacle == Cause.DISK_FULL) {
-        withoutRoom.put(parent, stalledAt);
+        outOfSpaceSince.put(parent, stalledAt);
       }
       if (failing.add(parent) && !task.isClosed()) {
-        LOG.warn("Job {} cannot go on with its children now, and keeps trying", parent, failure);
+        LOG.warn(
+            "Job {} cannot go on processing its children; will keep retrying", parent, failure);
       }
-      // It goes behind the others, which may be the deletions that make room for it.
+      // Reschedule this parent after the others, whose steps may delete children and free the space
+      // that it needs.
       Instant again = context.clock().instant().plus(delay);
       Write block =
           batch ->

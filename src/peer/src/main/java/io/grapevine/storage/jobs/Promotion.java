@@ -31,11 +31,10 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.core.RowMapper;
 
 /**
- * One transaction that moves waiting jobs on towards their lanes.
+ * A single transaction (a <em>pass</em>) that advances waiting jobs towards their lanes.
  *
- * <p>A job that waits in the store is a row without an owner. Its column {@code waits_for} says
- * what holds it back, and an index has the jobs of each value, so a pass only touches the rows that
- * it changes:
+ * <p>A job that waits in the store is a row without an owner. Its column {@code waits_for} records
+ * what it is waiting for. That column is indexed, so a pass touches only the rows that it changes:
  *
  * <pre>
  * PREDECESSOR --&gt; TIME --&gt; KEY --&gt; WORKER --&gt; claimed by a requester
@@ -45,27 +44,29 @@ import org.springframework.jdbc.core.RowMapper;
  * </pre>
  *
  * <p>A job skips the states that do not apply to it, so a plain one begins at {@code WORKER}. For
- * example, A and B have the same concurrency key, and C names A in {@code after}. The first pass
+ * example, A and B have the same concurrency key, and C lists A in {@code after}. The first pass
  * finds A and B due, and grants the key to A, which was stored first. When A has succeeded, the
- * next pass grants the key to B, and lets C go on to {@code TIME}, which it passes at once.
+ * next pass grants the key to B, and moves C through {@code TIME} to {@code WORKER}.
  *
- * <p>The transaction that ends a job knows nothing of this. A job that others may wait for is
- * marked as {@code awaited}, so its outcome puts it into the index of finished jobs that a pass has
- * yet to process. The pass clears the mark before it reads the waiting jobs, and a new successor
- * sets it again. Both lock the job's row, so no wake-up is lost between requesters.
+ * <p>The transaction that finishes a job does not update the jobs that wait for it. Instead, a job
+ * that others may wait for is flagged as {@code awaited}, so storing its outcome adds it to a
+ * partial index of finished jobs that still need processing. A pass clears the flag before it reads
+ * the waiting jobs, and a new successor sets it again. Both lock the job's row, so no wake-up is
+ * lost between requesters.
  *
- * <p>A transaction of the application may only insert rows, so it can neither take an idempotency
- * key or a unique key, nor mark a predecessor. Such a job <em>arrives</em> in {@code PREDECESSOR},
- * and the next pass does both for it; see {@link Arrivals}.
+ * <p>An application's transaction may only insert rows, so it can neither acquire an idempotency
+ * key or unique key nor flag a predecessor. A job that needs any of these starts in {@code
+ * PREDECESSOR} as an <em>arrival</em>, and the next pass completes its submission; see {@link
+ * Arrivals}.
  *
- * <p>On PostgreSQL an advisory lock lets one pass run at a time, which is what keeps a concurrency
- * limit across requesters. Every step follows from the rows alone, so a pass may be repeated, and
- * needs no lease. Each statement serves a list, so a pass takes about as many round trips for 500
- * jobs as for one.
+ * <p>On PostgreSQL, an advisory lock serializes the passes, which enforces concurrency limits
+ * across requesters. Every step depends only on the stored rows, so a pass can be repeated safely
+ * and needs no lease. All statements work in bulk, so a pass takes about as many round trips for
+ * 500 jobs as for one.
  */
 final class Promotion {
 
-  /** Most jobs in each step, so that a pass does not delay other writes for long. */
+  /** Maximum number of jobs in each step, so that a pass does not delay other writes for long. */
   private static final int MAX_STEP = 500;
 
   private final WriteBatch batch;
@@ -75,13 +76,16 @@ final class Promotion {
   /** The concurrency keys to re-examine, because a holder has finished or a new job is waiting. */
   private final Set<String> keys = new LinkedHashSet<>();
 
-  /** For some of those keys, a job whose end has freed it. */
+  /** For each concurrency key released in this pass, a finished job that held it. */
   private final Map<String, JobId> freedBy = new HashMap<>();
 
-  /** The jobs that wait for nothing but a worker now. */
+  /** The jobs that are now ready, and only need a worker. */
   private final List<JobId> ready = new ArrayList<>();
 
-  /** The jobs whose ends a later pass has to notice again, because this one leaves work undone. */
+  /**
+   * The finished jobs that a later pass must process again, because this pass could not update all
+   * jobs that wait for them.
+   */
   private final Set<JobId> unsettled = new HashSet<>();
 
   private boolean hasMore;
@@ -98,11 +102,11 @@ final class Promotion {
   private record Chained(JobId id, long payloadSize, int version, String submission) {}
 
   /**
-   * What a pass has done.
+   * The result of a pass.
    *
-   * @param filledLanes the lanes in which jobs have begun to wait for a worker
-   * @param parents the batches and retries that may make their children now
-   * @param hasMore whether another pass should follow at once
+   * @param filledLanes the lanes that received newly ready jobs
+   * @param parents the batches and retries that may create their children now
+   * @param hasMore whether another pass should follow immediately
    */
   record Result(Set<Long> filledLanes, List<JobId> parents, boolean hasMore) {}
 
@@ -121,10 +125,10 @@ final class Promotion {
       return new Result(Set.of(), List.of(), true);
     }
     admitArrivals();
-    noticeEnds();
-    passTime();
-    for (int most = 2; !keys.isEmpty(); most *= 8) {
-      grantKeys(most);
+    processFinishedJobs();
+    promoteDueJobs();
+    for (int maxJobs = 2; !keys.isEmpty(); maxJobs *= 8) {
+      grantKeys(maxJobs);
     }
     var _ = tables.awaitEnds(batch, unsettled);
     RowMapper<Ready> mapper =
@@ -155,7 +159,7 @@ final class Promotion {
         .forEach(job -> Optional.ofNullable(JobTables.concurrencyKey(job)).ifPresent(keys::add));
   }
 
-  private void noticeEnds() throws SQLException {
+  private void processFinishedJobs() throws SQLException {
     RowMapper<Ended> mapper =
         (row, _) ->
             new Ended(
@@ -177,11 +181,12 @@ final class Promotion {
     }
   }
 
-  /** Locks some successors of each of these jobs, and returns them. */
+  /** Locks and returns a limited number of successors of each given job. */
   private Set<JobId> lockSuccessors(Set<JobId> ends) throws SQLException {
-    int most = 1 + MAX_STEP / ends.size();
+    int maxJobs = 1 + MAX_STEP / ends.size();
     List<Sql> rows = new ArrayList<>();
-    ends.forEach(job -> rows.add(tables.sql("next_successors").with("id", job).with("most", most)));
+    ends.forEach(
+        job -> rows.add(tables.sql("next_successors").with("id", job).with("most", maxJobs)));
     RowMapper<Successor> mapper =
         (row, _) ->
             new Successor(
@@ -196,7 +201,7 @@ final class Promotion {
               List<JobId> free =
                   found.stream().filter(it -> !it.isLocked()).map(Successor::id).toList();
               successors.addAll(free);
-              if (found.size() == most || free.size() < found.size()) {
+              if (found.size() == maxJobs || free.size() < found.size()) {
                 unsettled.add(job);
                 hasMore |= !free.isEmpty();
               }
@@ -204,7 +209,7 @@ final class Promotion {
     return successors;
   }
 
-  /** Removes the links to jobs that have ended, and frees or cancels their successors. */
+  /** Removes the links to jobs that have finished, and unblocks or cancels their successors. */
   private void updateSuccessors(Map<JobId, Ended> ends, Set<JobId> successors) throws SQLException {
     RowMapper<Link> mapper =
         (row, _) ->
@@ -250,7 +255,7 @@ final class Promotion {
     batch.execute(tables.sql("free_successors").with("now", now).with("ids", successors));
   }
 
-  /** Gives each of these jobs the result of the job that it names in {@code payloadFrom}. */
+  /** Sets each given job's payload to the result of its {@code payloadFrom} job. */
   private void passResults(Map<JobId, Ended> sources) throws SQLException {
     RowMapper<Chained> mapper =
         (row, _) ->
@@ -293,7 +298,10 @@ final class Promotion {
     }
   }
 
-  /** A lane depends on the size of the payload, which was not known at the submission. */
+  /**
+   * Recomputes a chained job's lane, which depends on the payload size that was unknown at
+   * submission.
+   */
   private static Optional<Long> laneOf(Chained job) {
     try {
       JobSpec spec =
@@ -301,12 +309,12 @@ final class Promotion {
       return Optional.of(
           Lanes.of(spec.withPayload(spec.payload().from(Bytes.absent(job.payloadSize())))));
     } catch (DamagedJobException | StoreException _) {
-      // A job that this peer cannot read stays in its lane, where a claim or a newer peer finds it.
+      // Leave an unreadable job in its current lane, where a claim or a newer peer will handle it.
       return Optional.empty();
     }
   }
 
-  private void passTime() throws SQLException {
+  private void promoteDueJobs() throws SQLException {
     RowMapper<Due> mapper =
         (row, _) -> new Due(Columns.job(row, "id"), row.getString("wanted_key"));
     List<JobId> needKeys = new ArrayList<>();
@@ -322,15 +330,19 @@ final class Promotion {
   }
 
   /**
-   * Grants each key to so many of its first jobs at most. A key stays in {@link #keys} if all of
-   * those got it, since its limit may allow more.
+   * Grants each concurrency key to at most {@code maxJobs} of its first waiting jobs. A key stays
+   * in {@link #keys} if all of those jobs obtained it, because its limit may allow more holders.
    */
-  private void grantKeys(int most) throws SQLException {
+  private void grantKeys(int maxJobs) throws SQLException {
     List<Sql> rows = new ArrayList<>();
     keys.forEach(
         key ->
             rows.add(
-                tables.sql("next_of_keys").with("name", key).with("due", now).with("most", most)));
+                tables
+                    .sql("next_of_keys")
+                    .with("name", key)
+                    .with("due", now)
+                    .with("most", maxJobs)));
     RowMapper<Candidate> mapper =
         (row, _) ->
             new Candidate(
@@ -355,7 +367,7 @@ final class Promotion {
         (key, jobs) -> {
           List<JobId> free = jobs.stream().takeWhile(job -> !locked.contains(job)).toList();
           granted.addAll(free);
-          if (free.size() == most) {
+          if (free.size() == maxJobs) {
             keys.add(key);
           } else if (free.size() < jobs.size()) {
             Optional.ofNullable(freedBy.get(key)).ifPresent(unsettled::add);

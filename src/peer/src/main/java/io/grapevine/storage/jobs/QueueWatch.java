@@ -32,32 +32,35 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The task that watches the queue in the store for this requester. It {@linkplain Promotion
- * promotes} jobs that have become due, shows the scheduler the {@linkplain LaneScan lanes}, and
- * hands it the jobs that have expired or were cancelled while they waited, since only a scheduler
- * can end a job.
+ * The background task that polls the stored queue for this requester. It {@linkplain Promotion
+ * promotes} jobs that have become due, and reports the {@linkplain LaneScan lanes} to the
+ * scheduler. It also passes on jobs that expired or were cancelled while waiting, because only a
+ * scheduler can finish a job.
  *
- * <p>It sleeps until the next job is due, or until something happens that may free one. It also
- * polls once a second, which covers a clock that jumps and a notification that is lost. A poll is a
- * read of a few indexes, and only if it finds work does a transaction follow.
+ * <p>The task sleeps until the next job is due, or until an event may have unblocked a job. It also
+ * polls once a second, to cope with clock jumps and lost notifications. A poll reads a few indexes,
+ * and starts a write transaction only if it finds work.
  */
 final class QueueWatch implements AutoCloseable {
 
-  /** The notification that makes the other requesters poll at once. */
+  /** The notification that makes the other requesters poll immediately. */
   private static final String HINT = "queue";
 
   private static final Duration MAX_SLEEP = Duration.ofSeconds(1);
 
-  /** The pause between two steps of a long task, which leaves room for other work. */
+  /** The delay between two steps of a long task, so that other work can run. */
   private static final Duration STEP_DELAY = Duration.ofMillis(2);
 
-  /** The pause when what is due cannot be done, because another transaction has locked its rows. */
+  /** The delay before the next poll if due jobs are locked by another transaction. */
   private static final Duration LOCKED_DELAY = Duration.ofMillis(100);
 
-  /** Scans of the lanes take at most one part of the time in so many. */
-  private static final int SCAN_PARTS = 5;
+  /** The minimum interval between lane scans, as a multiple of a scan's duration. */
+  private static final int SCAN_INTERVAL_FACTOR = 5;
 
-  /** So many jobs, and bytes of payloads, are in memory at once only to be ended. */
+  /**
+   * Limits on the number and payload size of the expired or cancelled jobs that are loaded at a
+   * time.
+   */
   private static final int MAX_ENDING = 200;
 
   private static final long MAX_ENDING_BYTES = 8L << 20;
@@ -72,25 +75,25 @@ final class QueueWatch implements AutoCloseable {
   private final PeriodicTask task =
       new PeriodicTask("store-queue", MAX_SLEEP, () -> StoreFailures.read(this::poll));
 
-  /** The jobs that were claimed to be ended, and may not have ended yet. */
+  /** The expired or cancelled jobs that were claimed, and may not have finished yet. */
   private final Set<JobId> ending = new HashSet<>();
 
   /** When the lanes may be scanned again, by {@link System#nanoTime}. */
   private long scanAt = System.nanoTime();
 
-  /** What the latest poll has seen, if it did all that it could. */
-  private @Nullable Look exhausted;
+  /** The queue state seen by the latest poll, or null if that poll left work for the next one. */
+  private @Nullable QueueState exhausted;
 
   private final Write findEnds = this::findEnds;
 
   private volatile boolean hasSuccessors;
 
-  /** Whether the latest commit with outcomes has ended a job that others wait for. */
+  /** Whether the latest commit of outcomes finished a job that other jobs wait for. */
   private volatile boolean hasEnds;
 
   private volatile @Nullable Ownership ownership;
 
-  private record Look(
+  private record QueueState(
       Instant nextDueAt,
       Instant nextExpiry,
       boolean hasEnds,
@@ -98,7 +101,7 @@ final class QueueWatch implements AutoCloseable {
       boolean hasCancellations,
       boolean hasArrivals) {}
 
-  private record Doomed(JobId id, long bytes) {}
+  private record JobToEnd(JobId id, long bytes) {}
 
   QueueWatch(
       Database database,
@@ -118,24 +121,28 @@ final class QueueWatch implements AutoCloseable {
 
   void start(Ownership owner) {
     ownership = owner;
-    // The scheduler must know of a pause before it recovers jobs, or it would let them expire.
+    // The scheduler must know which queues are paused before it recovers jobs. Otherwise it would
+    // expire jobs in those queues.
     reportRules(owner);
     database.notifications().subscribe(HINT, task::wake);
     task.start();
   }
 
-  /** Lets all requesters on this store look at once. */
+  /** Triggers an immediate poll on all requesters of this store. */
   void wake() {
     task.wake();
     wakeOthers();
   }
 
-  /** Tells the other requesters of due jobs that the own scheduler knows of already. */
+  /** Notifies the other requesters of due jobs that the local scheduler already knows about. */
   void wakeOthers() {
     database.notifications().publish(HINT);
   }
 
-  /** Notes that a transaction stores an outcome. */
+  /**
+   * Called in each transaction that stores an outcome, to check whether any waiting jobs are
+   * affected.
+   */
   void concluding(WriteBatch batch) {
     if (hasSuccessors) {
       batch.afterRows(findEnds);
@@ -146,19 +153,22 @@ final class QueueWatch implements AutoCloseable {
     hasEnds = batch.exists(tables.sql("has_ends"));
   }
 
-  /** Looks at once after a job's outcome is durable, if other jobs may be waiting for that job. */
+  /**
+   * Called once a job's outcome is durable. Triggers a poll if other jobs may be waiting for that
+   * job.
+   */
   void concluded(JobSpec job) {
     if ((hasSuccessors && hasEnds) || job.options().concurrency() != null) {
       task.wake();
     }
   }
 
-  /** Does what is due, and returns the time until the next poll. */
+  /** Processes all due work, and returns the delay until the next poll. */
   private Duration poll() {
     Ownership owner = requireNonNull(ownership);
-    Look look = database.query(tables.sql("look"), (row, _) -> look(row)).single();
-    hasSuccessors = look.hasSuccessors() || look.hasArrivals();
-    if (look.hasCancellations()) {
+    QueueState state = database.query(tables.sql("look"), (row, _) -> readState(row)).single();
+    hasSuccessors = state.hasSuccessors() || state.hasArrivals();
+    if (state.hasCancellations()) {
       claims.cancellations().forEach(owner::report);
     }
     if (!owner.takesOver()) {
@@ -167,21 +177,21 @@ final class QueueWatch implements AutoCloseable {
     Duration rulesIn = reportRules(owner);
     Instant now = clock.instant();
     boolean hasMore = false;
-    if (look.hasEnds() || look.hasArrivals() || !look.nextDueAt().isAfter(now)) {
+    if (state.hasEnds() || state.hasArrivals() || !state.nextDueAt().isAfter(now)) {
       hasMore = promote();
     }
-    if (look.hasCancellations()) {
+    if (state.hasCancellations()) {
       hasMore |= end(cancelled());
     }
-    if (!look.nextExpiry().isAfter(now)) {
+    if (!state.nextExpiry().isAfter(now)) {
       hasMore |= expire(now);
     }
     Instant next =
-        min(now.plus(min(rulesIn, scan(owner))), min(look.nextDueAt(), look.nextExpiry()));
+        min(now.plus(min(rulesIn, scan(owner))), min(state.nextDueAt(), state.nextExpiry()));
     boolean isLocked =
-        look.equals(exhausted)
-            && min(look.nextDueAt(), look.nextExpiry()).isBefore(now.minus(LOCKED_DELAY));
-    exhausted = hasMore ? null : look;
+        state.equals(exhausted)
+            && min(state.nextDueAt(), state.nextExpiry()).isBefore(now.minus(LOCKED_DELAY));
+    exhausted = hasMore ? null : state;
     return hasMore
         ? STEP_DELAY
         : max(isLocked ? LOCKED_DELAY : STEP_DELAY, Duration.between(clock.instant(), next));
@@ -193,7 +203,7 @@ final class QueueWatch implements AutoCloseable {
     Promotion.Result result = StoreFailures.join(database.writer().call(pass));
     if (!result.filledLanes().isEmpty()) {
       lanes
-          .firstJobsOutOfSight(result.filledLanes())
+          .firstJobsBeyondScanLimit(result.filledLanes())
           .forEach(job -> requireNonNull(ownership).report(new SchedulerEvent.Enqueued(job)));
       wakeOthers();
     }
@@ -201,8 +211,8 @@ final class QueueWatch implements AutoCloseable {
     return result.hasMore();
   }
 
-  private static Look look(ResultSet row) throws SQLException {
-    return new Look(
+  private static QueueState readState(ResultSet row) throws SQLException {
+    return new QueueState(
         time(row, "next_due_at"),
         time(row, "next_expiry"),
         row.getInt("has_ends") == 1,
@@ -211,14 +221,15 @@ final class QueueWatch implements AutoCloseable {
         row.getBoolean("has_arrivals"));
   }
 
-  /** Reads a time that is null if it never comes. */
+  /** Reads a timestamp column, mapping NULL to {@link Instant#MAX}. */
   static Instant time(ResultSet row, String column) throws SQLException {
     long nanos = row.getLong(column);
     return row.wasNull() ? Instant.MAX : Instant.EPOCH.plusNanos(nanos);
   }
 
   /**
-   * Scans the lanes unless it is too soon, and returns the time until that should be done again.
+   * Scans the lanes unless the previous scan was too recent, and returns the delay until the next
+   * scan.
    */
   private Duration scan(Ownership owner) {
     long begin = System.nanoTime();
@@ -227,17 +238,22 @@ final class QueueWatch implements AutoCloseable {
     }
     List<JobId> damaged = new ArrayList<>();
     owner.report(new SchedulerEvent.LanesSeen(lanes.run(damaged::add)));
-    // One slow answer of the database must not stop the scans for long.
+    // Cap the delay, so that a single slow query does not suspend scanning for long.
     scanAt =
         begin
-            + Math.min(SCAN_PARTS * (System.nanoTime() - begin), SCAN_PARTS * MAX_SLEEP.toNanos());
+            + Math.min(
+                SCAN_INTERVAL_FACTOR * (System.nanoTime() - begin),
+                SCAN_INTERVAL_FACTOR * MAX_SLEEP.toNanos());
     if (!damaged.isEmpty()) {
       claims.claimToEnd(damaged);
     }
     return MAX_SLEEP;
   }
 
-  /** Shows the scheduler what the queues allow, and returns the time until that may be more. */
+  /**
+   * Reports to the scheduler how many jobs each queue may still start, and returns the delay until
+   * any of these numbers may increase.
+   */
   private Duration reportRules(Ownership owner) {
     Map<WorkType, StartBudget> startBudgets = new TreeMap<>();
     Duration soonest = MAX_SLEEP;
@@ -250,44 +266,47 @@ final class QueueWatch implements AutoCloseable {
   }
 
   /**
-   * Ends some jobs whose time is over, unless a pause has given them more. Returns whether there
-   * were any.
+   * Expires a batch of timed-out jobs, except those whose deadline is extended by a queue pause.
+   * Returns whether it made progress.
    */
   private boolean expire(Instant now) {
-    // Without statistics, only the planner settings of the writer keep PostgreSQL from sorting all
-    // expired jobs.
-    GroupWriter.Call<List<Doomed>> find =
+    // Run this on the writer, whose planner settings keep PostgreSQL from sorting all expired jobs
+    // when it has no statistics.
+    GroupWriter.Call<List<JobToEnd>> find =
         batch ->
             batch.query(
                 tables.sql("expired_jobs").with("now", now).with("limit", MAX_ENDING),
-                QueueWatch::doomed);
-    List<Doomed> found = StoreFailures.join(database.writer().call(find));
-    List<JobId> ids = found.stream().map(Doomed::id).toList();
+                QueueWatch::jobToEnd);
+    List<JobToEnd> found = StoreFailures.join(database.writer().call(find));
+    List<JobId> ids = found.stream().map(JobToEnd::id).toList();
     GroupWriter.Call<List<JobId>> postpone =
         batch ->
             batch.query(
                 tables.sql("postpone_expiry").with("now", now).with("ids", ids), JobTables::id);
-    Set<JobId> spared = Set.copyOf(StoreFailures.join(database.writer().call(postpone)));
-    return end(found.stream().filter(job -> !spared.contains(job.id())).toList())
-        || !spared.isEmpty();
+    Set<JobId> postponed = Set.copyOf(StoreFailures.join(database.writer().call(postpone)));
+    return end(found.stream().filter(job -> !postponed.contains(job.id())).toList())
+        || !postponed.isEmpty();
   }
 
-  private List<Doomed> cancelled() {
+  private List<JobToEnd> cancelled() {
     return database
-        .query(tables.sql("cancelled_jobs").with("limit", MAX_ENDING), QueueWatch::doomed)
+        .query(tables.sql("cancelled_jobs").with("limit", MAX_ENDING), QueueWatch::jobToEnd)
         .list();
   }
 
-  private static Doomed doomed(ResultSet row, int number) throws SQLException {
-    return new Doomed(Columns.job(row, "id"), row.getLong("content_size"));
+  private static JobToEnd jobToEnd(ResultSet row, int number) throws SQLException {
+    return new JobToEnd(Columns.job(row, "id"), row.getLong("content_size"));
   }
 
-  /** Claims some of these jobs, and returns whether to look for more at once. */
-  private boolean end(List<Doomed> found) {
+  /**
+   * Claims a batch of the given jobs so that the scheduler can finish them. Returns whether to poll
+   * again immediately.
+   */
+  private boolean end(List<JobToEnd> found) {
     ending.removeIf(job -> !claims.has(job));
     List<JobId> next = new ArrayList<>();
     long bytes = 0;
-    for (Doomed job : found) {
+    for (JobToEnd job : found) {
       if (ending.size() < MAX_ENDING && bytes < MAX_ENDING_BYTES) {
         next.add(job.id());
         ending.add(job.id());

@@ -14,14 +14,14 @@ import java.util.Optional;
 import org.springframework.jdbc.core.RowMapper;
 
 /**
- * Stores each piece of a log as a row, so that a job writes only its new lines and never its own
- * row.
+ * Stores each log chunk as a separate row, so that appending writes only the new lines and never
+ * updates the job's row.
  */
 record SqlAttemptLogs(Database database, JobTables tables) implements AttemptLogs {
   @Override
   public void append(AttemptId attempt, LogPiece piece) {
-    if (database.latestRoom().forNewJobs() < piece.text().size()) {
-      return; // The reserve is for the results and outcomes of accepted jobs.
+    if (database.latestDiskSpace().forNewJobs() < piece.text().size()) {
+      return; // The reserved disk space is for the results and outcomes of accepted jobs.
     }
     JobId job = attempt.job();
     Write write =
@@ -48,7 +48,8 @@ record SqlAttemptLogs(Database database, JobTables tables) implements AttemptLog
                   .with("piece", piece.text().array())
                   .with("job", job));
         };
-    // Like a new job, a log is refused first when the writer falls behind.
+    // Logs have the same priority as new jobs, so they are rejected first when the writer falls
+    // behind.
     var _ = database.writer().submitNew(write, piece.text().size());
   }
 

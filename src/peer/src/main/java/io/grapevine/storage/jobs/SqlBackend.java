@@ -27,13 +27,13 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates and connects the parts of one requester's store, wakes their background tasks when a job
- * has changed, and closes them. The jobs themselves are read and written by {@link #jobs()}.
+ * Creates and wires the components of one requester's store, wakes their background tasks when a
+ * job has changed, and closes them. The jobs themselves are read and written by {@link #jobs()}.
  * Thread-safe.
  */
 public final class SqlBackend implements AutoCloseable {
 
-  /** These hints to the other requesters are followed by the id of a job. */
+  /** Prefixes of notifications to the other requesters. Each is followed by a job id. */
   static final String DUE_HINT = "due:";
 
   static final String DELETED_HINT = "deleted:";
@@ -119,7 +119,10 @@ public final class SqlBackend implements AutoCloseable {
     }
   }
 
-  /** Starts making the children of parents, and ending those parents. Only a requester does. */
+  /**
+   * Starts the task that creates the children of parent jobs and finishes the parents. Called only
+   * on requesters.
+   */
   public void startParentWatch(ChildPolicy policy) {
     ParentWatch watch =
         new ParentWatch(new ParentStep.Context(self, this, tables, trees, policy, clock));
@@ -137,12 +140,12 @@ public final class SqlBackend implements AutoCloseable {
     return queues;
   }
 
-  /** The state of the stored files, as of some seconds ago. Never waits. */
+  /** Returns file storage statistics, which may be a few seconds old. Does not block. */
   public FileUsage fileUsage() {
     return fileRetention.usage();
   }
 
-  /** The callbacks of the jobs that have ended. */
+  /** Returns the store for the callbacks of finished jobs. */
   public CallbackStore callbacks() {
     return callbacks;
   }
@@ -157,11 +160,11 @@ public final class SqlBackend implements AutoCloseable {
     return database;
   }
 
-  /** Starts claiming jobs, and keeps the lease. */
+  /** Starts the background tasks that claim jobs, renew the lease and maintain the store. */
   void start(JobStore.Ownership ownership) {
     claims.start(ownership);
-    database.notifications().subscribe(hint -> hinted(hint, ownership));
-    // A fail-over of the database may have taken back outcomes too.
+    database.notifications().subscribe(hint -> onHint(hint, ownership));
+    // A database fail-over may also have lost committed outcomes, so clear the cache.
     database
         .writer()
         .onReconnect(
@@ -169,7 +172,7 @@ public final class SqlBackend implements AutoCloseable {
               cache.clear();
               claims.compareSoon();
             });
-    lease.keep(ownership, claims);
+    lease.startRenewing(ownership, claims);
     queue.start(ownership);
     fileRetention.start();
     if (ownership.takesOver()) {
@@ -177,7 +180,7 @@ public final class SqlBackend implements AutoCloseable {
     }
   }
 
-  private void hinted(String hint, JobStore.Ownership ownership) {
+  private void onHint(String hint, JobStore.Ownership ownership) {
     if (hint.startsWith(DUE_HINT)) {
       JobId.parse(hint.substring(DUE_HINT.length()))
           .map(SchedulerEvent.RunRequested::new)
@@ -189,7 +192,7 @@ public final class SqlBackend implements AutoCloseable {
     }
   }
 
-  /** Lets all requesters look at the store at once. */
+  /** Makes all requesters poll the store immediately. */
   void wake() {
     wakeParent(null);
     queue.wake();
@@ -205,7 +208,10 @@ public final class SqlBackend implements AutoCloseable {
     announce(job.id());
   }
 
-  /** A job has entered the queue. The own scheduler knows of one that only needs a worker. */
+  /**
+   * Signals that a job has entered the queue. The local queue is polled only if the job needs
+   * promotion, because otherwise the local scheduler already knows about it.
+   */
   void waits(boolean needsPromotion) {
     if (needsPromotion) {
       queue.wake();
@@ -214,17 +220,17 @@ public final class SqlBackend implements AutoCloseable {
     }
   }
 
-  /** Tells the other requesters on this store that the history of a job has grown. */
+  /** Notifies the other requesters on this store that a job's history has changed. */
   void announce(JobId job) {
     database.notifications().publish(job.toString());
   }
 
-  /** Notifies those who wait for the end of a job that its outcome is committed. */
+  /** Notifies the dependent components that a job's outcome has been committed. */
   void concluded(Job job) {
     Optional.ofNullable(job.spec().parent()).ifPresent(this::wakeParent);
     queue.concluded(job.spec());
     counts.changed(job.spec(), -1);
-    retention.noteGrowth(job);
+    retention.recordGrowth(job);
     if (job.status().isDead()) {
       counts.deadJobsChanged();
     }

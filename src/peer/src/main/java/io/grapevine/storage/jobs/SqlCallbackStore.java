@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.core.RowMapper;
 
 /**
- * The table of callbacks. Its writes need no fencing: a requester that has lost its lease can at
+ * Stores callbacks in SQL. Its writes need no fencing: a requester that has lost its lease can at
  * worst repeat a callback, which receivers have to expect anyway.
  */
 final class SqlCallbackStore implements CallbackStore {
@@ -51,7 +51,7 @@ final class SqlCallbackStore implements CallbackStore {
   private final Statements sql;
   private final JobTables tables;
 
-  /** Absent if this peer sends no callbacks. It then leaves them to the other requesters. */
+  /** Null if this peer does not send callbacks, in which case other requesters send them. */
   private volatile @Nullable Runnable listener;
 
   SqlCallbackStore(PeerId self, Database database, JobTables tables) {
@@ -59,7 +59,7 @@ final class SqlCallbackStore implements CallbackStore {
     this.database = database;
     this.sql = database.statements(SqlCallbackStore.class, "callbacks.sql");
     this.tables = tables;
-    // A requester that has stopped leaves its callbacks to the others.
+    // When another requester shuts down, check for callbacks to take over from it.
     database.notifications().subscribe(Lease.HINT, this::added);
   }
 
@@ -94,7 +94,7 @@ final class SqlCallbackStore implements CallbackStore {
     this.listener = listener;
   }
 
-  /** Empty if the job has no callback or has not ended. */
+  /** Returns the callback's status, or empty if the job has no callback or has not finished. */
   Optional<CallbackStatus> status(JobId job) {
     WhereClause where = new WhereClause().and("job = :job", "job", job);
     return query(STATUS, where, "", (row, _) -> status(row)).stream().findFirst();
@@ -158,7 +158,7 @@ final class SqlCallbackStore implements CallbackStore {
         batch -> {
           if (compareAndSet(batch, result, result.status().attempts())
               && result.status().nextAttemptAt() == null) {
-            tables.files.noteChange(batch, result.job());
+            tables.files.markChanged(batch, result.job());
           }
         });
   }

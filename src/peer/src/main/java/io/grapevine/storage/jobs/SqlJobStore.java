@@ -5,7 +5,7 @@ import static io.grapevine.storage.sql.StoreFailures.cause;
 import static io.grapevine.storage.sql.StoreFailures.read;
 import static java.util.Objects.requireNonNull;
 
-import io.grapevine.coordination.JobRequest.Key;
+import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.StoreFault;
 import io.grapevine.coordination.Submission;
@@ -19,7 +19,7 @@ import io.grapevine.coordination.store.JobStore;
 import io.grapevine.coordination.store.SharedStore;
 import io.grapevine.coordination.tree.JobTrees;
 import io.grapevine.coordination.tree.TreeOrder;
-import io.grapevine.files.DiskRoom;
+import io.grapevine.files.DiskSpace;
 import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
@@ -66,33 +66,33 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The store in SQL: one row for what a client has submitted, and one for the job's state, its
- * result and its history of events.
+ * The SQL implementation of {@link JobStore}. Each job has one row for the client's submission, and
+ * one for its state, result and event history.
  *
- * <p>The history is the truth, and the state of a job is its fold. The other columns repeat what
- * jobs are searched by, and say where a job waits. A job that no requester has claimed is in the
- * store alone. The {@linkplain Claims claimed} jobs of this requester and those that finished last
- * are also in the {@link JobCache}, so most reads need no query.
+ * <p>The history is the source of truth, and a job's state is derived by replaying it. The other
+ * columns duplicate the searchable fields and record what the job is waiting for. An unclaimed job
+ * exists only in the database. This requester's {@linkplain Claims claimed} jobs and the most
+ * recently finished jobs are also in the {@link JobCache}, so most reads need no query.
  *
- * <p>Appending never waits for the disk, so an {@link UnfinishedJob} has two states: the one that
- * is durable, and the one after all pending events. New events are checked against the second, and
- * readers see only the first. For example, the scheduler appends the end of an attempt and the
- * outcome in quick succession, and until their commit a client still reads {@code RUNNING}. So a
- * client never sees a state that a crash could take back.
+ * <p>Appending never waits for the disk, so an {@link UnfinishedJob} has two states: the durable
+ * state, and the state after all pending events. New events are validated against the latter, and
+ * readers see only the former. For example, the scheduler appends the end of an attempt and the
+ * outcome in quick succession, and clients still read {@code RUNNING} until both are committed. A
+ * client therefore never sees a state that a crash could undo.
  *
  * <p>If a write fails, its job is marked as <em>broken</em>, and all its later events fail too. The
- * scheduler then suspends the job and reads it back through {@link #unfinished}, since a write that
- * timed out may have succeeded after all.
+ * scheduler then suspends the job and reloads it through {@link #unfinished}, because a write that
+ * timed out may still have succeeded.
  *
- * <p>On PostgreSQL several requesters share these tables. Each write of a claimed job is fenced by
- * the {@link Lease} in the same transaction, so a requester whose jobs were taken over cannot add
- * to them. Safe for use by many threads.
+ * <p>On PostgreSQL, several requesters share these tables. Each write of a claimed job is fenced by
+ * the {@link Lease} in the same transaction, so a requester cannot modify jobs that were taken
+ * over. Thread-safe.
  */
 public final class SqlJobStore implements JobStore {
 
-  private static final Duration WRITE_LIMIT = Duration.ofSeconds(30);
+  private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(30);
 
-  private static final Duration CANCEL_LIMIT = Duration.ofSeconds(8);
+  private static final Duration CANCEL_TIMEOUT = Duration.ofSeconds(8);
 
   /**
    * The idempotency keys that are being written. A second request with the same key waits here,
@@ -133,19 +133,23 @@ public final class SqlJobStore implements JobStore {
 
   @Override
   public CompletableFuture<Submission> admit(
-      JobEvent.Submitted event, @Nullable Key key, JobEvent.@Nullable Awarded award) {
+      JobEvent.Submitted event, JobRequest.@Nullable Key key, JobEvent.@Nullable Awarded award) {
     return unlessRepeated(event, key, () -> insert(event, key, award));
   }
 
   @Override
-  public CompletableFuture<Submission> enqueue(JobEvent.Submitted event, @Nullable Key key) {
+  public CompletableFuture<Submission> enqueue(
+      JobEvent.Submitted event, JobRequest.@Nullable Key key) {
     return unlessRepeated(
         event,
         key,
         () -> enqueueIf(event, key, _ -> true).thenCompose(id -> answer(event, id.orElseThrow())));
   }
 
-  /** The job that has the unique key is read on a thread of its own, not on the writer's. */
+  /**
+   * Builds the response to a submission. If another job holds the unique key, that job is read on a
+   * virtual thread so that the writer is not blocked.
+   */
   private CompletableFuture<Submission> answer(JobEvent.Submitted event, JobId id) {
     return id.equals(event.job())
         ? CompletableFuture.completedFuture(new Submission.Accepted(Job.submitted(event)))
@@ -155,10 +159,10 @@ public final class SqlJobStore implements JobStore {
 
   @Override
   public CompletableFuture<List<JobId>> enqueueAll(
-      List<JobEvent.Submitted> events, List<Key> keys) {
+      List<JobEvent.Submitted> events, List<JobRequest.Key> keys) {
     List<NewJob> rows = new ArrayList<>();
     for (JobEvent.Submitted event : events) {
-      // One owner pins the blobs of all these jobs, until the last of them is stored.
+      // Pin all blobs under the first job's id, so that they stay pinned until every job is stored.
       var _ = keep(events.getFirst().job(), event.spec().payload());
       rows.add(unclaimed(event, keys.isEmpty() ? null : keys.get(rows.size())));
     }
@@ -187,15 +191,16 @@ public final class SqlJobStore implements JobStore {
   }
 
   /**
-   * Inserts a job in a transaction of the application, which uses this PostgreSQL database. That
-   * only adds rows, so it waits for no other transaction, and works at every isolation level. An
-   * idempotency key and predecessors are looked at after the commit, by {@link Promotion}.
-   * Inserting the same entry again changes nothing.
+   * Inserts a job within the application's transaction, which must be on this PostgreSQL database.
+   * This only inserts rows, so it never waits for another transaction and works at every isolation
+   * level. {@link Promotion} checks the idempotency key and the predecessors after the commit.
+   * Inserting the same event again has no effect.
    *
-   * @return an action to be run after the commit, so that the job starts at once and not within a
-   *     second
+   * @return an action to be run after the commit, so that the job starts immediately instead of at
+   *     the next poll
    */
-  public Runnable insertWith(Connection transaction, JobEvent.Submitted event, @Nullable Key key)
+  public Runnable insertWith(
+      Connection transaction, JobEvent.Submitted event, JobRequest.@Nullable Key key)
       throws SQLException {
     NewJob row = unclaimed(event, key);
     database.writeWith(transaction, batch -> tables.insertArrival(batch, row));
@@ -203,10 +208,10 @@ public final class SqlJobStore implements JobStore {
   }
 
   /**
-   * Like {@link #insertWith}, for a job whose transaction has committed in another database. Never
-   * waits, and jobs are stored in the order of the calls.
+   * Like {@link #insertWith}, for a job whose transaction has committed in another database. Does
+   * not block. Jobs are stored in call order.
    */
-  public CompletableFuture<Void> relay(JobEvent.Submitted event, @Nullable Key key) {
+  public CompletableFuture<Void> relay(JobEvent.Submitted event, JobRequest.@Nullable Key key) {
     NewJob row = unclaimed(event, key);
     return writer
         .submitNew(batch -> tables.insertArrival(batch, row), row.payload().size())
@@ -220,13 +225,15 @@ public final class SqlJobStore implements JobStore {
         row.key() != null || options.uniqueKey() != null || row.job().spec().needsPromotion());
   }
 
-  NewJob unclaimed(JobEvent.Submitted event, @Nullable Key key) {
+  NewJob unclaimed(JobEvent.Submitted event, JobRequest.@Nullable Key key) {
     String history = HistoryText.line(0, event);
     return new NewJob(Job.submitted(event), history, key, false);
   }
 
   private CompletableFuture<Submission> unlessRepeated(
-      JobEvent.Submitted event, @Nullable Key key, Supplier<CompletableFuture<Submission>> insert) {
+      JobEvent.Submitted event,
+      JobRequest.@Nullable Key key,
+      Supplier<CompletableFuture<Submission>> insert) {
     if (key == null) {
       return insert.get();
     }
@@ -242,7 +249,7 @@ public final class SqlJobStore implements JobStore {
                       keys.remove(key.value());
                       done.complete(null);
                     });
-    // The earlier job is read on a thread of its own, not on the writer's.
+    // Read the earlier job on a virtual thread, so that the writer is not blocked.
     return admission.exceptionallyComposeAsync(
         failure ->
             cause(failure) instanceof KeyTakenException
@@ -251,14 +258,14 @@ public final class SqlJobStore implements JobStore {
         Thread::startVirtualThread);
   }
 
-  private Submission earlierAdmission(Key key, JobSpec job) {
+  private Submission earlierAdmission(JobRequest.Key key, JobSpec job) {
     return recall(key, job::withId)
         .orElseThrow(
             () -> new StoreAccessException("the job of this idempotency key is being removed"));
   }
 
   private CompletableFuture<Submission> insert(
-      JobEvent.Submitted event, @Nullable Key key, JobEvent.@Nullable Awarded award) {
+      JobEvent.Submitted event, JobRequest.@Nullable Key key, JobEvent.@Nullable Awarded award) {
     UnfinishedJob job = UnfinishedJob.submitted(event);
     CompletableFuture<Void> submitted = job.add(event, null);
     CompletableFuture<Void> complete = award == null ? submitted : job.add(award, null);
@@ -267,7 +274,8 @@ public final class SqlJobStore implements JobStore {
       return CompletableFuture.failedFuture(
           new IllegalStateException("job " + event.job() + " is in the store already"));
     }
-    // Later events are left to the next write, so that repeating this one changes nothing.
+    // Capture the events now, and leave later ones to the next write. A retried insert then writes
+    // the same row.
     Change first = job.change();
     JobWrite write = new JobWrite(job);
     var _ =
@@ -288,7 +296,7 @@ public final class SqlJobStore implements JobStore {
     return complete.thenApply(_ -> new Submission.Accepted(Job.submitted(event)));
   }
 
-  /** Decides in the transaction of a job whether that job is stored. */
+  /** A precondition for storing a job, evaluated in the transaction that inserts it. */
   @FunctionalInterface
   interface Condition {
     boolean holds(WriteBatch batch) throws SQLException;
@@ -301,7 +309,7 @@ public final class SqlJobStore implements JobStore {
    *     condition did not hold
    */
   CompletableFuture<Optional<JobId>> enqueueIf(
-      JobEvent.Submitted event, @Nullable Key key, Condition condition) {
+      JobEvent.Submitted event, JobRequest.@Nullable Key key, Condition condition) {
     JobSpec job = event.spec();
     return insertRow(job, () -> unclaimed(event, key), condition)
         .thenApply(
@@ -342,7 +350,8 @@ public final class SqlJobStore implements JobStore {
   public void requestCancellations(List<CancelRequested> requests) {
     Write write =
         batch -> {
-          // Their owner mostly writes them in this order too, which avoids deadlocks.
+          // Update the jobs in id order to avoid deadlocks with their owner, which usually uses the
+          // same order.
           for (CancelRequested request :
               requests.stream().sorted(Comparator.comparing(CancelRequested::job)).toList()) {
             batch.add(
@@ -352,7 +361,7 @@ public final class SqlJobStore implements JobStore {
                     .with("reason", request.reason()));
           }
         };
-    StoreFailures.await(writer.submit(write), CANCEL_LIMIT);
+    StoreFailures.await(writer.submit(write), CANCEL_TIMEOUT);
     backend.wake();
   }
 
@@ -361,7 +370,7 @@ public final class SqlJobStore implements JobStore {
     Instant now = backend.clock.instant();
     StoreFailures.await(
         writer.submit(batch -> batch.add(tables.sql("make_due").with("now", now).with("id", id))),
-        WRITE_LIMIT);
+        WRITE_TIMEOUT);
     database.notifications().publish(SqlBackend.DUE_HINT + id);
     backend.wake();
   }
@@ -370,7 +379,8 @@ public final class SqlJobStore implements JobStore {
   public Set<JobId> delete(List<JobId> ids) {
     GroupWriter.Call<List<JobId>> deletion =
         batch -> {
-          // A job that has just ended stays until those behind it have heard of that.
+          // Run a promotion first, because a finished job cannot be deleted until the jobs that
+          // wait for it have been updated.
           var _ = new Promotion(batch, tables, backend.clock.instant()).run();
           return tables.delete(
               batch, batch.query(tables.sql("deletable_jobs").with("ids", ids), JobTables::id));
@@ -387,8 +397,8 @@ public final class SqlJobStore implements JobStore {
 
   @Override
   public void release(JobId job) {
-    StoreFailures.await(writer.submit(batch -> tables.files.release(batch, job)), WRITE_LIMIT);
-    // The client's next submission should find its quota free.
+    StoreFailures.await(writer.submit(batch -> tables.files.release(batch, job)), WRITE_TIMEOUT);
+    // Run retention now, so that the freed quota is available to the client's next submission.
     backend.fileRetention.applySoon();
   }
 
@@ -423,7 +433,8 @@ public final class SqlJobStore implements JobStore {
     if (result == null || !result.hasBlobs()) {
       return change(id, job -> job.addAll(events, result));
     }
-    // A result comes with the last event of its job, so no other event can overtake this one.
+    // Storing the blobs asynchronously cannot reorder events, because a result accompanies the
+    // job's last event.
     UnfinishedJob claimed = claims.find(id).orElse(null);
     return CompletableFuture.supplyAsync(() -> keep(id, result), Thread::startVirtualThread)
         .exceptionally(
@@ -439,7 +450,8 @@ public final class SqlJobStore implements JobStore {
     UnfinishedJob job = claims.find(id).orElse(null);
     if (job == null) {
       return CompletableFuture.failedFuture(
-          new StoreAccessException("job " + id + " is not an unfinished job of the store"));
+          new StoreAccessException(
+              "job " + id + " is not an unfinished job claimed by this requester"));
     }
     CompletableFuture<Void> done = change.apply(job);
     writeSoon(job);
@@ -467,7 +479,7 @@ public final class SqlJobStore implements JobStore {
             .whenComplete((_, failure) -> ended(written, failure));
   }
 
-  /** Writes the history of a claimed job, and what follows from its outcome. */
+  /** Writes the history of a claimed job, and schedules its callback if the job has finished. */
   void update(WriteBatch batch, Change change) throws SQLException {
     tables.update(batch, change);
     if (change.job().status().isFinal()) {
@@ -479,7 +491,10 @@ public final class SqlJobStore implements JobStore {
     }
   }
 
-  /** One write of a claimed job. The writer may run it more than once, and the last run counts. */
+  /**
+   * One write of a claimed job. The writer may run it more than once, and only the last run takes
+   * effect.
+   */
   private final class JobWrite {
     private final UnfinishedJob job;
     private @Nullable Change change;
@@ -490,7 +505,8 @@ public final class SqlJobStore implements JobStore {
     }
 
     /**
-     * Checks that this requester may write, and leaves out an award that the queue's rules forbid.
+     * Checks that this requester may write, and omits an award that the queue's pause or rate limit
+     * forbids.
      */
     void prepare(WriteBatch batch, Change wanted) throws SQLException {
       if (job.isBroken()) {
@@ -547,7 +563,7 @@ public final class SqlJobStore implements JobStore {
   }
 
   @Override
-  public Optional<Submission> recall(Key key, Function<JobId, JobSpec> request) {
+  public Optional<Submission> recall(JobRequest.Key key, Function<JobId, JobSpec> request) {
     return read(() -> tables.keyUse(key.value()))
         .flatMap(
             use ->
@@ -556,8 +572,11 @@ public final class SqlJobStore implements JobStore {
                     : Optional.of(new Submission.KeyConflict(use.job())));
   }
 
-  /** Reads the key again, since its job may have been deleted just now. */
-  private Optional<Job> deleted(Key key, Function<JobId, JobSpec> request) {
+  /**
+   * Reconstructs a deleted job from the row of its idempotency key. The row is reread, because the
+   * job may have been deleted since the first read.
+   */
+  private Optional<Job> deleted(JobRequest.Key key, Function<JobId, JobSpec> request) {
     return read(() -> tables.keyUse(key.value()))
         .filter(use -> use.outcome() != null)
         .map(
@@ -630,7 +649,7 @@ public final class SqlJobStore implements JobStore {
   public long bytesStoredBy(String client) {
     return backend.counts.size(client).bytes()
         + files().neededBytes(client)
-        + read(() -> backend.retention.bytesSparedFor(client));
+        + read(() -> backend.retention.protectedBytesOf(client));
   }
 
   @Override
@@ -675,12 +694,13 @@ public final class SqlJobStore implements JobStore {
           List<JobId> ids = tables.page(query);
           boolean isLast = ids.size() <= query.limit();
           List<JobId> shown = isLast ? ids : ids.subList(0, query.limit());
-          // Read once, since a job may finish meanwhile and would be in neither map.
+          // Collect the jobs in a single pass, so that a job that finishes concurrently is not
+          // missed.
           Map<JobId, Job> found = new HashMap<>();
           shown.forEach(id -> cache.claimed(id).ifPresent(job -> found.put(id, job.job())));
           found.putAll(
               tables.findAll(shown.stream().filter(id -> !found.containsKey(id)).toList()));
-          // A job that changed since its id was read may not meet the conditions any more.
+          // A job that changed since its id was read may no longer match the query.
           List<Job> jobs =
               shown.stream()
                   .map(found::get)
@@ -703,8 +723,8 @@ public final class SqlJobStore implements JobStore {
   }
 
   /**
-   * A damaged job must not continue from the events that are left, since a lost one may be an
-   * award.
+   * Fails a corrupt job. It must not resume from its remaining events, because a lost event may
+   * have been an award.
    */
   List<JobEvent> endDamaged(JobId id, JobTables.Fault fault) {
     Instant now = backend.clock.instant();
@@ -713,7 +733,7 @@ public final class SqlJobStore implements JobStore {
           backend.lease.fence(batch);
           tables.markDamaged(batch, id, fault, now);
         };
-    StoreFailures.await(writer.submit(end), WRITE_LIMIT);
+    StoreFailures.await(writer.submit(end), WRITE_TIMEOUT);
     Optional<Job> failed = Optional.ofNullable(tables.findAll(List.of(id)).get(id));
     failed.ifPresent(
         job -> {
@@ -722,7 +742,7 @@ public final class SqlJobStore implements JobStore {
                 writer.submit(
                     batch ->
                         backend.callbacks.insert(batch, job.spec(), CallbackStatus.dueAt(now))),
-                WRITE_LIMIT);
+                WRITE_TIMEOUT);
           }
           backend.concluded(job);
         });
@@ -735,8 +755,8 @@ public final class SqlJobStore implements JobStore {
     return health.works() && backend.lease.isLost()
         ? new Health(
             StoreFault.UNAVAILABLE,
-            "this requester has lost its lease: it was silent for too long, or another process"
-                + " runs with its key")
+            "this requester has lost its lease: it did not renew the lease in time, or another"
+                + " process is running with the same key")
         : health;
   }
 
@@ -746,8 +766,8 @@ public final class SqlJobStore implements JobStore {
   }
 
   @Override
-  public DiskRoom room() {
-    return database.room();
+  public DiskSpace diskSpace() {
+    return database.diskSpace();
   }
 
   @Override

@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.SequencedMap;
 import org.springframework.dao.DataAccessException;
 
-/** The names of peers in SQL. Requesters on the same database share them. */
+/** Stores peer names in SQL. Requesters on the same database share them. */
 public final class SqlPeerNames implements PeerNames.Archive {
   private final Database database;
   private final Statements sql;
@@ -28,7 +28,7 @@ public final class SqlPeerNames implements PeerNames.Archive {
   /**
    * Reads the names.
    *
-   * @throws StoreException if the database does not work
+   * @throws StoreException if the database is unavailable
    */
   @Override
   public Map<PeerId, Entry> load() {

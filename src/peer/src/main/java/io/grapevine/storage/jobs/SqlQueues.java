@@ -36,16 +36,16 @@ import org.slf4j.LoggerFactory;
 /**
  * Stores pauses and rate limits, and enforces them in the transaction of each award.
  *
- * <p>A rate limit is a sliding window. For example, with 100 jobs a minute, 100 may start at once,
- * and each of those starts is free again a minute later. Unlike a token bucket or a fixed window,
- * that never lets 200 start within one minute. Starts are summed up in buckets, each of which
- * leaves the window as a whole, so the rate is up to one percent too low. A commit that is repeated
- * counts its starts twice, which also errs on the safe side.
+ * <p>A rate limit is a sliding window. For example, with a limit of 100 jobs per minute, 100 jobs
+ * may start immediately, and each start counts against the limit for one minute. Unlike a token
+ * bucket or a fixed window, this never allows 200 starts within one minute. Starts are aggregated
+ * in time buckets that expire as a whole, so the effective rate is up to one percent below the
+ * limit. A retried commit counts its starts twice, which also errs on the safe side.
  */
 final class SqlQueues implements Queues {
   private static final Logger LOG = LoggerFactory.getLogger(SqlQueues.class);
   private static final int BUCKETS = 100;
-  private static final Duration WRITE_LIMIT = Duration.ofSeconds(30);
+  private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(30);
 
   private final Database database;
   private final Statements sql;
@@ -57,7 +57,7 @@ final class SqlQueues implements Queues {
   private volatile Set<WorkType> loggedAsPaused = Set.of();
 
   /**
-   * The rules of one queue at one moment.
+   * A snapshot of one queue's rules.
    *
    * @param growsIn the time until the rate limit may allow more starts
    */
@@ -69,7 +69,7 @@ final class SqlQueues implements Queues {
       Defaults defaults) {}
 
   /**
-   * @param changed a callback that makes all requesters look at the rules
+   * @param changed makes all requesters reload the rules
    */
   SqlQueues(Database database, QueueCounts counts, InstantSource clock, Runnable changed) {
     this.database = database;
@@ -79,8 +79,8 @@ final class SqlQueues implements Queues {
     this.changed = changed;
   }
 
-  /** Reads the rules of all queues that have ever had one. */
-  Map<WorkType, Rules> look() {
+  /** Reads the rules of all queues that have ever been configured. */
+  Map<WorkType, Rules> loadRules() {
     long now = Columns.nanos(clock.instant());
     var query =
         database.query(sql.get("select_rules").with("now", now), (row, _) -> rules(row, now));
@@ -91,9 +91,12 @@ final class SqlQueues implements Queues {
     return all;
   }
 
-  /** Like {@link #look}, but also reports pauses. Only the poll calls it, so they are in order. */
+  /**
+   * Like {@link #loadRules}, but also logs pauses and resumptions. Only the polling thread calls
+   * this, so they are logged in order.
+   */
   Collection<Rules> poll() {
-    Collection<Rules> all = look().values();
+    Collection<Rules> all = loadRules().values();
     Set<WorkType> paused = new HashSet<>();
     for (Rules rules : all) {
       boolean isPaused = rules.startBudget().isPaused();
@@ -134,17 +137,17 @@ final class SqlQueues implements Queues {
   private static Defaults defaults(ResultSet row) throws SQLException {
     long timeout = row.getLong("attempt_timeout");
     int attempts = row.getInt("max_attempts");
-    long pause = row.getLong("backoff_initial");
+    long initialBackoff = row.getLong("backoff_initial");
     return new Defaults(
         timeout == 0 ? null : Duration.ofNanos(timeout),
         attempts == 0 ? null : attempts,
-        pause == 0
+        initialBackoff == 0
             ? null
             : new BackoffPolicy(
-                Duration.ofNanos(pause), Duration.ofNanos(row.getLong("backoff_max"))));
+                Duration.ofNanos(initialBackoff), Duration.ofNanos(row.getLong("backoff_max"))));
   }
 
-  /** The defaults of a type as of the latest poll. Never waits. */
+  /** The defaults of a type as of the latest poll. Does not block. */
   Defaults defaultsOf(WorkType type) {
     Rules rules = latest.get(type);
     return rules == null ? Defaults.NONE : rules.defaults();
@@ -165,13 +168,17 @@ final class SqlQueues implements Queues {
             .with("type", type));
   }
 
-  /** Counts the start of an award in its transaction. Returns false if the rules forbid it. */
+  /**
+   * Counts an award against the rate limit, within the award's transaction. Returns false if the
+   * queue is paused or the limit is reached.
+   */
   boolean tryStart(WriteBatch batch, WorkType type) throws SQLException {
     return startUpTo(batch, type, 1) == 1;
   }
 
   /**
-   * Takes the locks for the rules of a type. Returns false if it has none, and so needs no lock.
+   * Acquires the locks needed to enforce a queue's pause or rate limit. Returns false, without
+   * locking, if the queue has neither.
    */
   boolean lockRules(WriteBatch batch, WorkType type) throws SQLException {
     if (batch.exists(sql.get("is_unrestricted").with("type", type))) {
@@ -182,7 +189,10 @@ final class SqlQueues implements Queues {
     return true;
   }
 
-  /** Counts as many of the wanted starts as the rules allow, and returns their number. */
+  /**
+   * Reserves up to {@code wanted} starts, as far as the queue's rules allow, and returns the number
+   * reserved.
+   */
   int startUpTo(WriteBatch batch, WorkType type, int wanted) throws SQLException {
     if (wanted == 0 || !lockRules(batch, type)) {
       return wanted;
@@ -213,7 +223,7 @@ final class SqlQueues implements Queues {
   public Map<WorkType, State> all() {
     Map<WorkType, State> all =
         new HashMap<>(StoreFailures.read(() -> counts.byType(clock.instant())));
-    for (Rules rules : look().values()) {
+    for (Rules rules : loadRules().values()) {
       State jobs = all.getOrDefault(rules.type(), State.EMPTY);
       all.put(
           rules.type(),
@@ -285,8 +295,8 @@ final class SqlQueues implements Queues {
           Instant now = clock.instant();
           batch.add(sql.get("close_bucket").with("now", now).with("type", type));
         };
-    StoreFailures.await(database.writer().submit(write), WRITE_LIMIT);
+    StoreFailures.await(database.writer().submit(write), WRITE_TIMEOUT);
     changed.run();
-    look();
+    loadRules();
   }
 }

@@ -33,7 +33,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.jdbc.core.RowMapper;
 
-/** The unacknowledged results of one worker in SQL. Their blobs stay in the worker's folder. */
+/** Stores one worker's unacknowledged results in SQL. Their blobs stay in the worker's folder. */
 public final class SqlResultStore implements ResultStore {
   private static final Logger LOG = LoggerFactory.getLogger(SqlResultStore.class);
 
@@ -53,28 +53,31 @@ public final class SqlResultStore implements ResultStore {
 
   @Override
   public CompletableFuture<List<StoredResult>> recall() {
-    return soundRows(sql.get("recall").with("worker", self), (row, _) -> about(row));
+    return readableRows(sql.get("recall").with("worker", self), (row, _) -> about(row));
   }
 
-  /** Reads the rows of this worker. A damaged one is left out, so that the others are not lost. */
-  private <T> CompletableFuture<List<T>> soundRows(Sql query, RowMapper<T> mapper) {
-    RowMapper<Optional<T>> ifSound =
+  /**
+   * Reads the rows of this worker. Corrupt rows are logged and skipped, so that the others can
+   * still be read.
+   */
+  private <T> CompletableFuture<List<T>> readableRows(Sql query, RowMapper<T> mapper) {
+    RowMapper<Optional<T>> ifReadable =
         (row, number) -> {
           try {
             return Optional.of(mapper.mapRow(row, number));
           } catch (RuntimeException damaged) {
             LOG.error(
-                "A worker's result is damaged in the store {}: {} Check its disk.",
+                "A worker's result is damaged in the store {}: {} Check the store's disk.",
                 database.name(),
                 StoreException.reason(damaged));
             return Optional.empty();
           }
         };
     return read(
-        () -> database.query(query, ifSound).list().stream().flatMap(Optional::stream).toList());
+        () -> database.query(query, ifReadable).list().stream().flatMap(Optional::stream).toList());
   }
 
-  /** Describes a result, and pins its blobs. */
+  /** Reads a result's metadata, and pins its blobs. */
   private StoredResult about(ResultSet row) throws SQLException {
     long size = row.getLong("size");
     Assignment assignment = assignment(row);
@@ -91,9 +94,9 @@ public final class SqlResultStore implements ResultStore {
   }
 
   /**
-   * Reads a result and pins its blobs. It counts as damaged if one is missing. They are not
-   * verified, because that would keep the requester waiting. Instead the delivery breaks at a
-   * damaged blob, which is then missing.
+   * Reads a result and pins its blobs. The result counts as damaged if a blob is missing. Blob
+   * contents are not verified here, because that would delay the requester. Instead, a corrupt blob
+   * is detected and deleted during delivery, and is missing on the next read.
    */
   private Content pinned(ResultSet row, Assignment assignment) throws SQLException {
     FileFolder.Scope scope = database.folder().of(assignment, self);
@@ -159,8 +162,8 @@ public final class SqlResultStore implements ResultStore {
   }
 
   /**
-   * Deletes a result in the background. If that fails, the result is found after a restart and
-   * expires.
+   * Deletes a result in the background. If that fails, the result is loaded again after a restart,
+   * and eventually expires.
    */
   @Override
   public void forget(Assignment assignment) {

@@ -29,9 +29,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.core.RowMapper;
 
-/** The table of schedules. Its statements are in {@code schedules.sql}. */
+/** Stores schedules in SQL. The statements are in {@code schedules.sql}. */
 final class SqlScheduleStore implements ScheduleStore {
-  private static final Duration WRITE_LIMIT = Duration.ofSeconds(30);
+  private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(30);
 
   private final Database database;
   private final SqlBackend backend;
@@ -69,7 +69,8 @@ final class SqlScheduleStore implements ScheduleStore {
                   .with("next_run_at", next)
                   .with("planned_at", now)
                   .with("keeps_tick", keepsTick));
-          // A deployment that only changes the options of a method must not cost it a run.
+          // Cancel the waiting job if the definition has changed. Annotated methods are exempt, so
+          // that a deployment that only changes their options does not skip a run.
           if (origin != Schedule.Origin.ANNOTATION
               && old.filter(it -> it.job().withId(job.id()).equals(job)).isEmpty()) {
             batch.execute(
@@ -179,7 +180,7 @@ final class SqlScheduleStore implements ScheduleStore {
           return job == null || recordJob(batch, schedule, job.job());
         };
     return job == null
-        ? StoreFailures.await(database.writer().call(isOurTick::holds), WRITE_LIMIT)
+        ? StoreFailures.await(database.writer().call(isOurTick::holds), WRITE_TIMEOUT)
         : enqueueIf(job, isOurTick);
   }
 
@@ -189,7 +190,7 @@ final class SqlScheduleStore implements ScheduleStore {
   }
 
   private boolean enqueueIf(JobEvent.Submitted job, SqlJobStore.Condition condition) {
-    return StoreFailures.await(backend.jobs().enqueueIf(job, null, condition), WRITE_LIMIT)
+    return StoreFailures.await(backend.jobs().enqueueIf(job, null, condition), WRITE_TIMEOUT)
         .isPresent();
   }
 
@@ -206,7 +207,7 @@ final class SqlScheduleStore implements ScheduleStore {
   }
 
   private void write(Write write) {
-    StoreFailures.await(database.writer().submit(write), WRITE_LIMIT);
+    StoreFailures.await(database.writer().submit(write), WRITE_TIMEOUT);
   }
 
   private <T> List<T> select(Sql query, RowMapper<T> mapper) {
@@ -230,7 +231,10 @@ final class SqlScheduleStore implements ScheduleStore {
         skipped == 0 ? null : new Schedule.Skips(skipped, skippedAt, row.getString("skip_reason")));
   }
 
-  /** Null if the row is damaged, so that it holds up no other schedule. */
+  /**
+   * Decodes a schedule's definition. Returns null if the row is corrupt, so that it does not block
+   * other schedules.
+   */
   private static Schedule.@Nullable Definition definition(ResultSet row) throws SQLException {
     try {
       JobSpec job = ((JobEvent.Submitted) EventCodec.decode(row.getString("template"))).spec();

@@ -37,27 +37,30 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
- * Finishes old trees before new ones when the store's folder is short of space.
+ * Prioritizes older job trees over newer ones when the store's folder is low on disk space.
  *
- * <p>When only a quarter of the space for files is left, only each client's oldest split job of
- * each type continues, and within it the oldest part that splits. These are the <em>leaders</em>.
- * The jobs of other trees are not claimed, and their results are not admitted. Only a leader can
- * fail for lack of space. This is depth-first order, which bounds the space that is in use, as in
- * Cilk (Blumofe and Leiserson, 1999).
+ * <p>When only a quarter of the space for files is left, only the <em>leaders</em> make progress.
+ * These are each client's oldest split job of each type and, recursively, its oldest children that
+ * split. Jobs of other trees are not claimed, and their results are not accepted. Only a leader can
+ * fail for lack of space. This depth-first order bounds the space in use, as in Cilk (Blumofe and
+ * Leiserson, 1999).
  *
- * <p>For example, thirty videos take 40 GB of 100 GB, and each needs 15 GB more until its parts are
- * joined. Splitting them all would fill the disk before any could finish. Instead, the splitting
- * stops when 25 GB are left, which is enough for the oldest video. Its end frees space for the
- * next.
+ * <p>For example, thirty videos take 40 GB of 100 GB, and each needs another 15 GB until its parts
+ * are joined. Splitting them all would fill the disk before any could finish. Instead, splitting
+ * stops when 25 GB are left, which is enough for the oldest video. When that video finishes, it
+ * frees space for the next.
  *
- * <p>The leaders follow from the rows of the jobs, so nothing is stored, and no query runs while
- * space is plentiful. Safe for use by many threads.
+ * <p>Leaders are derived from the job rows, so no extra state is stored, and no queries run while
+ * there is enough space. Thread-safe.
  */
 final class SqlTreeOrder implements TreeOrder {
-  /** How many of a leader's children, and of the jobs in a lane, are considered at a time. */
+  /** Maximum number of jobs considered at a time, per leader and per lane. */
   private static final int WINDOW = 1_000;
 
-  /** A client can make up any number of types, so only this many of its leaders continue. */
+  /**
+   * Maximum number of leaders per client. A limit is needed because a client can use any number of
+   * work types.
+   */
   private static final int MAX_LEADERS = 100;
 
   private static final int MAX_REMEMBERED = 10_000;
@@ -66,16 +69,20 @@ final class SqlTreeOrder implements TreeOrder {
   private final SqlJobFiles files;
   private final Statements sql;
 
-  /** The types of which a job has split. Their jobs count as split jobs before they have run. */
+  /**
+   * The work types that are known to split. Jobs of these types are treated as split jobs even
+   * before they run.
+   */
   private final Set<String> splittingTypes = Collections.newSetFromMap(boundedMap());
 
   /**
-   * For each client, the bytes of its latest split, or of a larger result that was refused since.
-   * Its other trees start only if that much fits too, or they would run just to be refused.
+   * For each client, the size of the files produced by its latest split, or of a larger result that
+   * was rejected since then. The client's other trees start only if this much extra space is
+   * available, because otherwise their results would be rejected too.
    */
   private final Map<String, Margin> margins = boundedMap();
 
-  /** Why each job of a leader has last found no space. */
+  /** For each job in a leader's tree that ran out of space, the most recent cause. */
   private final Map<JobId, Cause> causes = boundedMap();
 
   private record Margin(long bytes, JobId job) {}
@@ -103,7 +110,10 @@ final class SqlTreeOrder implements TreeOrder {
     }
   }
 
-  /** The split jobs of one client among which one leads: the roots of a type, or siblings. */
+  /**
+   * A group of one client's split jobs that has a single leader: the roots or siblings of the same
+   * work type.
+   */
   private record Group(@Nullable JobId parent, String type) {}
 
   SqlTreeOrder(Database database, SqlJobFiles files) {
@@ -126,7 +136,10 @@ final class SqlTreeOrder implements TreeOrder {
     return database.folder().quota();
   }
 
-  /** A quarter of the space for files, which is what is left plus what cannot be evicted. */
+  /**
+   * Returns a quarter of the total space for files. That total is the remaining space plus the size
+   * of the non-evictable files.
+   */
   private long quarter(long left) {
     return (left + files.neededBytes()) / 4;
   }
@@ -137,7 +150,8 @@ final class SqlTreeOrder implements TreeOrder {
     }
     long quarter = quarter(left.get());
     Margin margin = margins.get(client);
-    // A huge margin would make even an empty disk count as short, so it ends with its job.
+    // Discard a large margin once its job has finished. Otherwise even an empty disk could count as
+    // low on space.
     if (margin != null
         && margin.bytes() > quarter
         && query(sql.get("unfinished_job").with("job", margin.job())).isEmpty()) {
@@ -172,7 +186,8 @@ final class SqlTreeOrder implements TreeOrder {
       return false;
     }
     causes.remove(job.id());
-    // Otherwise the space for files would seem to shrink until the next count.
+    // Charge the bytes now. Otherwise the total space for files would appear smaller until the next
+    // count.
     files.charge(job.client(), bytes);
     return true;
   }
@@ -187,7 +202,8 @@ final class SqlTreeOrder implements TreeOrder {
     if (!isInFolder()) {
       return Cause.DISK_FULL;
     }
-    // The size of an unfinished run is unknown, so it gets the quarter that is kept for a leader.
+    // The result size of an aborted run is unknown, so assume that it needs the full quarter that
+    // is reserved for leaders.
     long left = quota().spaceLeft();
     boolean isList = splittingTypes.contains(job.type().name());
     return lacksSpace(job, isList, left, quarter(left) - left);
@@ -258,12 +274,12 @@ final class SqlTreeOrder implements TreeOrder {
 
   // Starts
 
-  /** A view for one pass over some lanes. It reads nothing until it is asked. */
+  /** Returns a lazily evaluated snapshot for one pass over the lanes. */
   Snapshot snapshot() {
     return new Snapshot();
   }
 
-  /** The space and the leaders at one moment. For one thread only. */
+  /** A snapshot of the remaining space and the leaders. Not thread-safe. */
   final class Snapshot {
     private final Supplier<Long> left = SingletonSupplier.of(quota()::spaceLeft);
     private final Map<String, Leaders> leaders = new HashMap<>();
@@ -281,7 +297,7 @@ final class SqlTreeOrder implements TreeOrder {
 
     /**
      * Chooses the jobs of a lane that may start. A chosen job that splits counts as a leader for
-     * the rest of this pass, so ask for the oldest lane first.
+     * the rest of this pass, so call this for the oldest lane first.
      *
      * @param sample any job of the lane
      * @return empty if all jobs of the lane may start
@@ -296,7 +312,8 @@ final class SqlTreeOrder implements TreeOrder {
       }
       List<Row> next = query(sql.get("next_in_lane").with("lane", lane).with("limit", WINDOW));
       List<JobId> chosen = new ArrayList<>();
-      // A leader's children may be far behind those of other trees.
+      // Include the leaders' children explicitly, because they may be queued far behind other
+      // trees' jobs.
       for (Row job : Stream.concat(own.children.get().stream(), next.stream()).toList()) {
         if (job.lane() == lane
             && job.waitsFor() == Reason.WORKER
@@ -311,7 +328,7 @@ final class SqlTreeOrder implements TreeOrder {
     }
   }
 
-  /** One client's leaders. Each is the oldest job of its group that runs or has children. */
+  /** One client's leaders. Each is the oldest job of its group that is running or has children. */
   private final class Leaders {
     private final Map<Group, JobId> byGroup = new HashMap<>();
     private final Set<JobId> ids = new HashSet<>();
@@ -349,7 +366,7 @@ final class SqlTreeOrder implements TreeOrder {
         after = first.type();
         byType.put(after, first.id());
         if (!first.isBatch()) {
-          splittingTypes.add(after); // It may have split before this peer's start.
+          splittingTypes.add(after); // The job may have split before this peer started.
         }
       }
       running.stream()
@@ -381,8 +398,9 @@ final class SqlTreeOrder implements TreeOrder {
     }
 
     /**
-     * Whether a leader waits for a child with this parent and concurrency key. That includes the
-     * holder of a key that its own children need, or the two trees would deadlock.
+     * Returns whether a leader is waiting for a child with the given parent and concurrency key. A
+     * job in another tree also counts if it holds a concurrency key that the leader's children
+     * need. Otherwise the two trees would deadlock.
      */
     boolean needs(@Nullable JobId parent, @Nullable String key) {
       return ids.contains(parent) || (key != null && awaitedKeys.get().contains(key));

@@ -25,15 +25,15 @@ import java.util.stream.Stream;
 import org.springframework.jdbc.core.RowMapper;
 
 /**
- * Stores the network of an application and the peers' addresses, so that peers on one store find
- * each other without configuration. Read access to the store already reveals all jobs, so its keys
- * reveal little more.
+ * Stores an application's network keys and its peers' addresses, so that peers on the same store
+ * find each other without configuration. Storing the keys adds little risk, because read access to
+ * the store already exposes all jobs.
  *
- * <p>Each method waits for the store, and throws a {@link
- * io.grapevine.coordination.StoreAccessException} if that does not work.
+ * <p>All methods block, and throw a {@link io.grapevine.coordination.StoreAccessException} if the
+ * store is unavailable.
  */
 public final class StoreNetwork {
-  private static final Duration WRITE_LIMIT = Duration.ofSeconds(30);
+  private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(30);
 
   private final Database database;
   private final Statements sql;
@@ -49,10 +49,10 @@ public final class StoreNetwork {
   }
 
   /**
-   * Stores the addresses of a peer that has opened its store, and returns those of the other living
-   * peers. Of two peers that start together, at least one sees the other.
+   * Publishes the addresses of a peer that has opened its store, and returns those of the other
+   * live peers. If two peers start concurrently, at least one sees the other.
    */
-  public Map<PeerId, List<Multiaddr>> meet(PeerId self, List<Multiaddr> addresses) {
+  public Map<PeerId, List<Multiaddr>> exchangeAddresses(PeerId self, List<Multiaddr> addresses) {
     String own = addresses.stream().map(Multiaddr::toString).collect(Collectors.joining(" "));
     write(sql.get("record_addresses").with("addresses", own).with("peer", self));
     RowMapper<Map.Entry<PeerId, List<Multiaddr>>> mapper =
@@ -61,12 +61,15 @@ public final class StoreNetwork {
         .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
   }
 
-  /** The peers that use this store now. */
+  /** Returns the peers that currently hold a lease on this store. */
   public List<PeerId> livingPeers() {
     return ofLiving("peer").flatMap(id -> PeerId.ofText(id).stream()).toList();
   }
 
-  /** Notes the schedules that the code of a peer declares, for as long as that peer lives. */
+  /**
+   * Records the schedules that a peer's code declares. They apply as long as that peer holds its
+   * lease.
+   */
   public void declare(PeerId self, Collection<Declaration> schedules) {
     write(
         sql.get("record_schedules")
@@ -76,7 +79,7 @@ public final class StoreNetwork {
             .with("peer", self));
   }
 
-  /** The schedules that the living peers declare. */
+  /** Returns the schedules that the live peers declare. */
   public List<Declaration> declarations() {
     return ofLiving("schedules").flatMap(Declaration::parse).toList();
   }
@@ -106,7 +109,10 @@ public final class StoreNetwork {
         .flatMap(Stream::of);
   }
 
-  /** Returns the schema of the first application that used this store, which may be this one. */
+  /**
+   * Returns the database schema of the first application that used this store. If none is recorded
+   * yet, {@code own} is recorded and returned.
+   */
   public String applicationSchema(String own) {
     return putIfAbsent("application schema", own);
   }
@@ -124,7 +130,8 @@ public final class StoreNetwork {
   }
 
   /**
-   * Changes a fact if it still has the expected value, and returns whether it has the new one now.
+   * Performs a compare-and-set on a shared property. Returns whether the property now has the new
+   * value.
    */
   public boolean replace(String name, String expected, String value) {
     return StoreFailures.join(
@@ -140,7 +147,7 @@ public final class StoreNetwork {
         > 0;
   }
 
-  /** Stores a fact unless another peer was first, and returns the one that holds. */
+  /** Stores a shared property unless it already exists, and returns the stored value. */
   public String putIfAbsent(String name, String value) {
     if (get(name).isEmpty()) {
       write(sql.get("insert_fact").with("name", name).with("value", value));
@@ -148,13 +155,16 @@ public final class StoreNetwork {
     return get(name).orElseThrow();
   }
 
-  /** Reads a fact that all peers on this store share. */
+  /** Reads a property that all peers on this store share. */
   public Optional<String> get(String name) {
     return select(sql.get("find_fact").with("name", name), (row, _) -> row.getString("value"))
         .findFirst();
   }
 
-  /** Reads the facts whose names begin with a text that has no wildcard. */
+  /**
+   * Returns the values of the shared properties whose names start with the prefix, which must not
+   * contain LIKE wildcards.
+   */
   public List<String> allWithPrefix(String prefix) {
     return select(
             sql.get("find_facts").with("pattern", prefix + "%"), (row, _) -> row.getString("value"))
@@ -166,6 +176,6 @@ public final class StoreNetwork {
   }
 
   private void write(Sql statement) {
-    StoreFailures.await(database.writer().submit(batch -> batch.add(statement)), WRITE_LIMIT);
+    StoreFailures.await(database.writer().submit(batch -> batch.add(statement)), WRITE_TIMEOUT);
   }
 }

@@ -3,11 +3,11 @@ package io.grapevine.storage.jobs;
 import io.grapevine.storage.sql.Sql;
 import io.grapevine.storage.sql.StoreFailures;
 
-/** What the tests of applications may do to a store, and nothing else may. */
+/** Store operations that are intended only for application tests. */
 public final class TestSupport {
   private TestSupport() {}
 
-  /** Ends every delay and backoff that is in the store now. */
+  /** Makes all delayed jobs due immediately, including those in a backoff. */
   public static void makeScheduledJobsDue(SqlBackend backend) {
     String text =
         """

@@ -15,12 +15,12 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A job that this requester has claimed: as it is in the store, and the entries that are not
- * written yet. Safe for use by many threads.
+ * A job that this requester has claimed, consisting of its durable state and the events that are
+ * not yet written. Thread-safe.
  *
- * <p>A job has one write at a time, which takes along all entries that are pending when the writer
- * gets to it. For example, the start of a short job's attempt, its end and the outcome usually cost
- * one update of its row together.
+ * <p>A job has at most one write in progress, which includes all events that are pending when the
+ * writer executes it. For example, a short job's attempt start, attempt end and outcome are usually
+ * stored in a single row update.
  */
 final class UnfinishedJob {
 
@@ -38,12 +38,12 @@ final class UnfinishedJob {
   private boolean isRejected;
 
   /**
-   * Something that waits for a write.
+   * A change that has not been written yet.
    *
-   * @param event the new entry of the history, or null if it gets none
-   * @param after the job with this and all earlier entries
-   * @param backoff the minimum time for which the job returns to the store, or null if it does not
-   *     return
+   * @param event the event to append to the history, or null if there is none
+   * @param after the job's state after this and all earlier changes
+   * @param backoff the delay before the job is due again if it is returned to the queue, or null if
+   *     it stays claimed
    */
   private record Pending(
       @Nullable JobEvent event,
@@ -53,12 +53,12 @@ final class UnfinishedJob {
       CompletableFuture<Void> done) {}
 
   /**
-   * What one write makes of the job's row.
+   * The update that one write applies to the job's row.
    *
-   * @param parts how many of the pending entries it covers
-   * @param starts the number of starts among the covered awards, as a rate limit counts them
-   * @param backoff the minimum time for which the job returns to the store, or null if it does not
-   *     return
+   * @param parts the number of pending changes that the write covers
+   * @param starts the number of covered awards that count against the rate limit
+   * @param backoff the delay before the job is due again if it is returned to the queue, or null if
+   *     it stays claimed
    */
   record Change(
       int parts,
@@ -76,12 +76,12 @@ final class UnfinishedJob {
     this.entries = history.size();
   }
 
-  /** A job that is in the store. */
+  /** Creates an instance for a job that is already stored. */
   static UnfinishedJob stored(List<JobEvent> history, String text) {
     return new UnfinishedJob(history, text, fold(history));
   }
 
-  /** A job whose first write has yet to insert it. */
+  /** Creates an instance for a new job, which its first write will insert. */
   static UnfinishedJob submitted(JobEvent.Submitted event) {
     return new UnfinishedJob(List.of(), "", Job.submitted(event));
   }
@@ -93,23 +93,23 @@ final class UnfinishedJob {
    */
   static Job fold(List<JobEvent> history) {
     if (!(history.getFirst() instanceof JobEvent.Submitted first)) {
-      throw new DamagedJobException("The history of a job does not begin with its submission");
+      throw new DamagedJobException("The job's history does not begin with its submission");
     }
     if (history.stream().anyMatch(event -> !event.job().equals(first.spec().id()))) {
-      throw new DamagedJobException("The history of a job has an event of another job");
+      throw new DamagedJobException("The job's history contains an event of another job");
     }
     try {
       return Job.of(history);
     } catch (IllegalStateException | IllegalArgumentException outOfPlace) {
-      throw new DamagedJobException("The history of a job has a gap", outOfPlace);
+      throw new DamagedJobException("The job's history has a gap", outOfPlace);
     }
   }
 
   /**
-   * Adds an entry. One that the history does not keep changes the job in memory only.
+   * Applies an event. Events that are not stored in the history change only the in-memory state.
    *
-   * @return a future that completes when this entry and all earlier ones are durable
-   * @throws IllegalStateException if the job does not accept it now
+   * @return a future that completes when this event and all earlier ones are durable
+   * @throws IllegalStateException if the event is invalid in the job's current state
    */
   synchronized CompletableFuture<Void> add(JobEvent event, @Nullable Content result) {
     ahead = ahead.apply(event);
@@ -123,7 +123,10 @@ final class UnfinishedJob {
     return add(event, result, backoff);
   }
 
-  /** Adds entries, and returns the future of the last one, which has the result. */
+  /**
+   * Applies several events, attaching the result to the last one. Returns the future of the last
+   * event.
+   */
   synchronized CompletableFuture<Void> addAll(List<JobEvent> events, @Nullable Content result) {
     for (JobEvent event : events.subList(0, events.size() - 1)) {
       var _ = add(event, null);
@@ -131,7 +134,7 @@ final class UnfinishedJob {
     return add(events.getLast(), result);
   }
 
-  /** Lets the job return to the store with its next write. */
+  /** Returns the job to the stored queue with its next write. */
   synchronized CompletableFuture<Void> giveBack(Duration backoff) {
     return add(null, null, backoff);
   }
@@ -142,25 +145,31 @@ final class UnfinishedJob {
     return pending.getLast().done();
   }
 
-  /** Begins a write, unless one is under way or there is no reason for one. */
+  /**
+   * Marks a write as started and returns true, unless one is already in progress or nothing is
+   * pending.
+   */
   synchronized boolean beginWrite() {
     boolean begins = !isWriting && !pending.isEmpty();
     isWriting |= begins;
     return begins;
   }
 
-  /** The heap that the pending entries use, approximately. */
+  /** Returns the approximate heap usage of the next write, in bytes. */
   synchronized long pendingBytes() {
     Content result = pending.isEmpty() ? null : pending.getLast().result();
     return text.length() + (result == null ? 0L : result.inlineSize());
   }
 
-  /** Encodes the pending entries, without holding up the thread that adds more. */
+  /**
+   * Encodes the pending events. The encoding runs outside the lock, so it does not block threads
+   * that add events.
+   */
   Change change() {
     return change(_ -> true);
   }
 
-  /** Encodes the pending entries before the first award, of which there may be none. */
+  /** Encodes only the pending events before the first award. The resulting change may be empty. */
   Change changeBeforeAward() {
     return change(part -> !(part.event() instanceof JobEvent.Awarded));
   }
@@ -178,7 +187,8 @@ final class UnfinishedJob {
       starts = starts(parts);
       next = new StringBuilder(text);
 
-      // The text may have events of a newer version, which the history has skipped.
+      // Count the stored lines, because they may include events from a newer version that were
+      // skipped during decoding.
       number = (int) text.lines().count();
     }
     Pending last = parts.getLast();
@@ -188,7 +198,11 @@ final class UnfinishedJob {
         parts.size(), starts, last.after(), next.toString(), last.result(), last.backoff());
   }
 
-  /** Only an attempt that is still open will get its payload, so no other one counts. */
+  /**
+   * Returns the number of starts that count against the rate limit. An award counts only if its
+   * attempt is still open. If the attempt has already ended, the payload is never sent, so the job
+   * does not start.
+   */
   private int starts(List<Pending> parts) {
     Job after = parts.getLast().after();
     if (parts.stream().noneMatch(part -> part.event() instanceof JobEvent.Awarded)
@@ -207,12 +221,12 @@ final class UnfinishedJob {
     return remove(parts);
   }
 
-  /** Ends the write, after its futures were completed. */
+  /** Ends the write, once its futures have been completed. */
   synchronized void endWrite() {
     isWriting = false;
   }
 
-  /** Notes that a write has failed, and returns the futures of all pending entries. */
+  /** Records that a write has failed, and returns the futures of all pending entries. */
   synchronized List<CompletableFuture<Void>> failed() {
     isBroken = true;
     isWriting = false;
@@ -230,12 +244,15 @@ final class UnfinishedJob {
     return !history.isEmpty();
   }
 
-  /** The row may differ from this memory, so all further writes must fail. */
+  /** Makes all further writes fail, because the stored row may differ from the in-memory state. */
   synchronized void markBroken() {
     isBroken = true;
   }
 
-  /** The store will never accept its next entry, so the job has to end without that. */
+  /**
+   * Records that the database has permanently rejected the job's next event, so the job must fail
+   * without it.
+   */
   synchronized void markRejected() {
     isRejected = true;
   }
@@ -248,7 +265,10 @@ final class UnfinishedJob {
     return isBroken;
   }
 
-  /** A claimed job is due, even before its history says so. */
+  /**
+   * Returns the job's durable state. A claimed job is reported as due even if its history does not
+   * show that yet.
+   */
   synchronized Job job() {
     return durable.due();
   }

@@ -46,23 +46,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The tables of the ledger. Outcomes are stored only in their envelopes. Two tables index the
+ * Accesses the ledger's tables. Outcomes are stored only in their envelopes. Two tables index the
  * envelopes: {@code ledger_jobs} by job, and {@code ledger_facets} by the fields that queries
- * filter on. A query decodes the envelopes that it finds, and picks its entries. All writes are
- * idempotent.
+ * filter on. A query decodes the candidate envelopes and selects the matching entries. All writes
+ * are idempotent.
  */
 final class LedgerTables {
   private static final Logger LOG = LoggerFactory.getLogger(LedgerTables.class);
 
   /**
-   * Marks an outcome in an envelope as the first one of its job. A duplicate is marked 0 and is no
-   * entry.
+   * The marker for an outcome that is the first one recorded for its job. Duplicates are marked 0
+   * and are not ledger entries.
    */
   private static final byte FIRST = 1;
 
   private static final byte CONFLICTING = 2;
 
-  /** The most envelopes that one search for jobs decodes. */
+  /** Maximum number of envelopes decoded per job lookup. */
   static final int MAX_COMPARED = 8;
 
   private final Database database;
@@ -79,7 +79,7 @@ final class LedgerTables {
   /** The fields by which a query can filter the entries within an envelope. */
   private record Facet(@Nullable PeerId worker, WorkType type, JobStatus status) {}
 
-  /** Stores an envelope with its new entries, at least one. */
+  /** Stores an envelope with its new entries, which must not be empty. */
   Write insert(OutcomeEnvelope envelope, List<LedgerEntry> entries) {
     long number = entries.getFirst().envelope();
     long scope = scope(envelope.requester());
@@ -111,8 +111,8 @@ final class LedgerTables {
       }
       for (LedgerEntry entry : entries) {
         if (!entry.conflicting()) {
-          // Overwrite any existing row, which can only point to an envelope that has become
-          // unreadable.
+          // Overwriting is safe, because an existing row can only point to an envelope that has
+          // become unreadable.
           batch.add(
               sql.get("insert_job")
                   .with("scope", scope)
@@ -123,7 +123,7 @@ final class LedgerTables {
     };
   }
 
-  /** Hashes the id of a requester, which has 52 bytes, into a key of 8. */
+  /** Hashes a requester's 52-byte id to an 8-byte key. */
   private static long scope(PeerId requester) {
     return ByteBuffer.wrap(Digest.of(requester.toString().getBytes(US_ASCII)).toBytes()).getLong();
   }
@@ -146,9 +146,9 @@ final class LedgerTables {
   }
 
   /**
-   * Deletes all envelopes before this one.
+   * Deletes all envelopes before the given one.
    *
-   * @param youngest the youngest deleted job of each requester, from {@link #youngestBefore}
+   * @param youngest the newest deleted job of each requester, from {@link #youngestBefore}
    */
   Write deleteBefore(long envelope, Map<PeerId, JobId> youngest) {
     return batch -> {
@@ -164,7 +164,7 @@ final class LedgerTables {
     };
   }
 
-  /** The youngest job of each requester before this envelope. */
+  /** Returns each requester's newest job in the envelopes before the given one. */
   Map<PeerId, JobId> youngestBefore(long envelope) {
     Map<String, PeerId> parsed = new HashMap<>();
     Map<PeerId, JobId> youngest = new HashMap<>();
@@ -200,7 +200,10 @@ final class LedgerTables {
     return totals;
   }
 
-  /** The sequence of the first entry, and the one after the last. Each change moves one of them. */
+  /**
+   * The ledger's range of sequence numbers, from {@code first} (inclusive) to {@code next}
+   * (exclusive). Every change to the ledger advances one of the two.
+   */
   record Extent(long first, long next) {
 
     private static Extent of(ResultSet row, int number) throws SQLException {
@@ -216,7 +219,7 @@ final class LedgerTables {
     return batch.query(sql.get("extent"), Extent::of).getFirst();
   }
 
-  /** The numbers of the latest envelopes in a range, at most so many, the oldest first. */
+  /** Returns the numbers of the latest {@code limit} envelopes in a range, oldest first. */
   List<Long> latestIn(Extent range, int limit) {
     WhereClause where =
         new WhereClause()
@@ -267,11 +270,11 @@ final class LedgerTables {
 
   /**
    * Looks up jobs of a requester. It decodes only a few envelopes, because a hostile requester
-   * could otherwise force hundreds to be decoded by naming one job from each.
+   * could otherwise force hundreds to be decoded by referencing one job from each envelope.
    */
   Found find(PeerId requester, List<JobId> jobs) {
     long scope = scope(requester);
-    // Ids grow with time, so most jobs of a new envelope need no look-up.
+    // Job ids increase over time, so ids above the requester's latest stored job need no lookup.
     Set<JobId> wanted =
         database
             .query(sql.get("last_job").with("scope", scope), (row, _) -> Columns.job(row, "job"))
@@ -316,8 +319,9 @@ final class LedgerTables {
             .andIfPresent("worker = :worker", "worker", query.worker())
             .andIfPresent("type = :type", "type", query.type())
             .andIfPresent("received_at >= :received_at", "received_at", query.since());
-    // CROSS JOIN makes SQLite start with the facets. Fetch limit + 2 envelopes: the matches of the
-    // first may all be on the previous page, and every other envelope has at least one.
+    // CROSS JOIN makes SQLite start with the facets. Fetch limit + 2 envelopes: all matches in the
+    // first envelope may belong to the previous page, but each later envelope has at least one
+    // match.
     String envelopes =
         "SELECT DISTINCT f.envelope FROM ${schema}.ledger_facets f CROSS JOIN"
             + " ${schema}.ledger_envelopes v"
@@ -348,7 +352,7 @@ final class LedgerTables {
     return database.query(where.bind(database.sql(query)), (row, _) -> row.getLong(1)).list();
   }
 
-  /** The entries of an envelope in their order; none if it is damaged or gone. */
+  /** Returns an envelope's entries in order, or an empty list if it is corrupt or deleted. */
   List<LedgerEntry> entries(long envelope) {
     List<LedgerEntry> entries = new ArrayList<>();
     database.forEachRow(

@@ -44,15 +44,15 @@ import org.slf4j.LoggerFactory;
 import org.springframework.dao.DataAccessException;
 
 /**
- * The ledger of a store. Most outcomes are of jobs of other peers, so they must be cheap: an
- * envelope costs one or two queries and at most one commit, on the ledger's own thread. While the
- * database cannot be written, envelopes wait in a queue; beyond its limit they are dropped and
- * counted.
+ * The SQL implementation of the ledger. Most outcomes belong to other peers' jobs, so storing them
+ * must be cheap: an envelope costs one or two queries and at most one commit, on a dedicated
+ * thread. While the database is unwritable, envelopes wait in a bounded queue. Envelopes that
+ * exceed its limit are dropped and counted.
  *
- * <p>All peers on the store append to it by optimistic concurrency control. A write is applied only
- * if the ledger still has the {@link Extent} for which it was prepared. Otherwise the peer reads
- * what the others have added and prepares it again, and usually finds that they have heard the same
- * outcomes.
+ * <p>All peers on the store append to the ledger using optimistic concurrency control. A write is
+ * applied only if the ledger still has the {@link Extent} for which it was prepared. Otherwise the
+ * peer reads the new entries and prepares the write again. It usually finds that another peer has
+ * already stored the same outcomes.
  */
 public final class SqlOutcomeLedger implements OutcomeLedger {
   private static final Logger LOG = LoggerFactory.getLogger(SqlOutcomeLedger.class);
@@ -72,13 +72,14 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
   private static final Duration CONFLICT_DELAY = Duration.ofMillis(10);
 
   /**
-   * Of the envelopes that other peers have added, the subscriber gets at most so many at a time.
+   * Maximum number of envelopes appended by other peers that are passed to the subscriber in one
+   * catch-up.
    */
-  private static final int MAX_FOLLOWED = 1_000;
+  private static final int MAX_CATCH_UP_ENVELOPES = 1_000;
 
-  private static final Duration CLOSE_LIMIT = Duration.ofSeconds(5);
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
 
-  /** Wakes the ledger's thread when the ledger is closed. */
+  /** The sentinel that wakes the ledger's thread on close. */
   private static final Received END =
       new Received(new OutcomeEnvelope(Bytes.wrap(new byte[0]), List.of()), Instant.MAX);
 
@@ -116,9 +117,10 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
   /**
    * Opens the ledger.
    *
-   * @param maxEntries the number of entries that are kept; up to an eighth more for a while
+   * @param maxEntries the number of entries to retain, which may be exceeded temporarily by up to
+   *     an eighth
    * @param isKept which outcomes are stored
-   * @throws StoreException if the database does not work
+   * @throws StoreException if the database is unavailable
    */
   public static SqlOutcomeLedger open(
       Database database, long maxEntries, Predicate<Outcome> isKept, EnvelopeReader reader) {
@@ -179,7 +181,7 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
    * Writes entries and totals in one transaction, so that each entry is counted once even after a
    * crash.
    *
-   * @return false if another peer came between
+   * @return false if another peer changed the ledger concurrently
    */
   private boolean write(List<Received> group) throws InterruptedException {
     Map<Key, Outcome> known = new HashMap<>();
@@ -191,13 +193,13 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
       if (!added.isEmpty()) {
         entries.addAll(added);
         writes.add(tables.insert(received.envelope(), added));
-        // Repeated outcomes take room too, so they count towards the limit.
+        // Duplicate outcomes also use disk space, so they count towards the limit.
         number += received.envelope().outcomes().size();
       }
     }
     if (entries.isEmpty()) {
       if (!closed && !retry(tables::extent).equals(extent)) {
-        follow();
+        catchUp();
       }
       return true;
     }
@@ -226,18 +228,21 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
     if (isWritten) {
       extent = after;
     } else {
-      follow();
+      catchUp();
     }
     return isWritten;
   }
 
-  /** Replaces the state in memory by that of the store. */
-  private void follow() throws InterruptedException {
+  /**
+   * Reloads the in-memory state from the store, and announces the entries that other peers have
+   * added.
+   */
+  private void catchUp() throws InterruptedException {
     Extent stored = retry(tables::extent);
     totals = retry(tables::totals);
     Extent added = new Extent(extent.next(), stored.next());
     extent = stored;
-    for (long envelope : retry(() -> tables.latestIn(added, MAX_FOLLOWED))) {
+    for (long envelope : retry(() -> tables.latestIn(added, MAX_CATCH_UP_ENVELOPES))) {
       announce(retry(() -> tables.entries(envelope)));
     }
   }
@@ -277,7 +282,7 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
     return entries;
   }
 
-  /** Deletes whole envelopes beyond the limit. */
+  /** Deletes the oldest envelopes while the ledger exceeds its size limit. */
   private void deleteOldest() throws InterruptedException {
     while (extent.next() - extent.first() > maxEntries + maxEntries / 8) {
       long oldestKept = Math.min(extent.next() - maxEntries, extent.first() + ENTRIES_PER_DELETE);
@@ -308,9 +313,9 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
       } catch (DataAccessException | CompletionException failed) {
         if (!isLogged) {
           LOG.warn(
-              "The ledger cannot use the database and retries until it can: {}",
+              "The ledger cannot access the database; will keep retrying: {}",
               StoreException.reason(failed));
-          LOG.debug("Failure of the ledger", failed);
+          LOG.debug("Ledger database access failed", failed);
           isLogged = true;
         }
         Thread.sleep(RETRY_DELAY);
@@ -353,9 +358,9 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
     closed = true;
     queue.add(END);
     try {
-      if (!thread.join(CLOSE_LIMIT)) {
+      if (!thread.join(CLOSE_TIMEOUT)) {
         thread.interrupt();
-        LOG.warn("{} envelopes of outcomes were not written", queue.size());
+        LOG.warn("{} outcome envelopes were not written before shutdown", queue.size());
       }
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();

@@ -1,6 +1,6 @@
 /**
  * The ledger of outcomes in SQL: {@link io.grapevine.storage.ledger.SqlOutcomeLedger} implements
- * the port {@code OutcomeLedger}.
+ * {@code OutcomeLedger}.
  */
 @NullMarked
 package io.grapevine.storage.ledger;

@@ -10,7 +10,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The bytes of the stored files, by client and state. A file counts once for each client. */
+/**
+ * The total size of the stored files, by client and state. A file counts once for each client that
+ * uses it.
+ */
 public record FileAccounts(List<Account> all) {
   static final FileAccounts EMPTY = new FileAccounts(List.of());
 
@@ -33,12 +36,13 @@ public record FileAccounts(List<Account> all) {
   }
 
   /**
-   * The account that loses files next. Disposable files go before any others. Apart from that, the
-   * client with the most loses first, and its dead jobs' payloads go last.
+   * Returns the account to evict from next. Disposable files are evicted before all others. Within
+   * that order, the client that uses the most space is chosen, and its dead jobs' payloads are
+   * evicted last.
    *
    * @param states the file states to consider, of which at least one has files
    */
-  Account nextToLose(Set<FileState> states) {
+  Account nextToEvict(Set<FileState> states) {
     FileState lowest = in(states).map(Account::state).min(Comparator.naturalOrder()).orElseThrow();
     Set<FileState> first = FileState.DISPOSABLE.contains(lowest) ? Set.of(lowest) : states;
     String client =

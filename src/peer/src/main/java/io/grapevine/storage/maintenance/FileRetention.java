@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.coordination.monitoring.FileUsage;
-import io.grapevine.files.DiskRoom;
+import io.grapevine.files.DiskSpace;
 import io.grapevine.files.Reclaimer;
 import io.grapevine.storage.JobStoreConfig;
 import io.grapevine.storage.files.SqlJobFiles;
@@ -34,29 +34,30 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Keeps the stored files within their limits, makes room on the disk, and counts files for the
- * quota. It never deletes a job. Its transactions are {@link FileReview}s, so a pass may be
- * interrupted, and all requesters on a store may run one.
+ * Enforces the size limits on stored files, frees disk space, and computes quota usage. It never
+ * deletes a job. Each of its transactions is a {@link FileReview}, so a pass can be interrupted
+ * safely, and all requesters on a store may run passes.
  *
  * <p>For example, a video is split into parts, which are converted and merged. Each part is deleted
- * when its child has succeeded, and the converted parts when the tree has. The original then counts
- * against {@code max-kept-size}. The merged video must stay for an hour, in which it counts in its
- * client's quota. After that it stays until {@code max-results-size} is reached, or another job
- * needs the room.
+ * once its child job has succeeded, and the converted parts once the entire tree has succeeded. The
+ * original video then counts against {@code max-kept-size}. The merged video is protected for an
+ * hour, during which it counts against its client's quota. After that it is retained until {@code
+ * max-results-size} is reached or another job needs the disk space.
  */
 public final class FileRetention implements Reclaimer, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(FileRetention.class);
 
   private static final Duration INTERVAL = Duration.ofSeconds(5);
 
-  /** The longest time for each part of a pass, so that none starves the others. */
-  private static final Duration MAX_PART_TIME = Duration.ofSeconds(5);
+  /** The time limit for each phase of a pass, so that no phase starves the others. */
+  private static final Duration MAX_PHASE_TIME = Duration.ofSeconds(5);
 
   private static final Duration MAX_WAIT = Duration.ofSeconds(2);
 
   /**
-   * A full disk costs results only after this time, because a job that writes without end would
-   * take all that is freed. Stalled trees wait longer.
+   * How long the disk must be full before results are evicted for that reason alone. Evicting
+   * sooner would let a runaway job consume all freed space. The timeout for stalled trees is longer
+   * than this.
    */
   private static final Duration MIN_FULL_TIME = Duration.ofMinutes(5);
 
@@ -74,12 +75,14 @@ public final class FileRetention implements Reclaimer, AutoCloseable {
   private volatile FileAccounts accounts = FileAccounts.EMPTY;
   private volatile long resultsLimit = Long.MAX_VALUE;
 
-  private final UsualRoom usualRoom = new UsualRoom();
+  private final PeakDiskSpace peakSpace = new PeakDiskSpace();
 
-  /** When the disk last had room for new jobs, or was given some. Guarded by this. */
-  private Instant hadRoomAt;
+  /**
+   * When the disk last had space for new jobs, or when space was last reclaimed. Guarded by this.
+   */
+  private Instant hadSpaceAt;
 
-  /** Whether a part of this pass has run out of time. Guarded by this. */
+  /** Whether a phase of this pass has run out of time. Guarded by this. */
   private boolean isBehind;
 
   private record Demand(long wantedFree, Purpose purpose) {}
@@ -89,12 +92,14 @@ public final class FileRetention implements Reclaimer, AutoCloseable {
     this.database = database;
     this.files = files;
     this.config = config;
-    this.hadRoomAt = clock.instant();
+    this.hadSpaceAt = clock.instant();
     this.clock = clock;
-    // The results that were kept before this start show how much room the disk has had.
+    // The limit on results is derived from the peak disk space, which is not persisted. Seed the
+    // peak from the results that are already stored, so that they are not evicted just because less
+    // space is free after the restart.
     readAccounts();
     long kept = accounts.bytes(FileState.RESULTS) + freshBytes();
-    var _ = usualRoom.update(Math.min(2 * kept, room().total()), hadRoomAt);
+    var _ = peakSpace.update(Math.min(2 * kept, diskSpace().total()), hadSpaceAt);
   }
 
   public void start() {
@@ -108,7 +113,7 @@ public final class FileRetention implements Reclaimer, AutoCloseable {
     return database.blobs().place() == BlobStore.Place.FOLDER;
   }
 
-  /** Makes one pass, and returns the pause before the next. */
+  /** Runs one pass, and returns the delay until the next. */
   public synchronized Duration apply() {
     CompletableFuture<Boolean> pass = requireNonNull(nextPass.getAndSet(new CompletableFuture<>()));
     try {
@@ -125,9 +130,9 @@ public final class FileRetention implements Reclaimer, AutoCloseable {
           FileState.RESULTS,
           resultsLimit,
           resultsLimit,
-          "they exceed the %s bytes of grapevine.storage.max-results-size".formatted(resultsLimit));
+          "they exceed grapevine.storage.max-results-size (%s bytes)".formatted(resultsLimit));
       if (isInFolder()) {
-        makeRoom();
+        freeDiskSpace();
       }
       return isBehind ? Duration.ZERO : INTERVAL;
     } finally {
@@ -135,7 +140,7 @@ public final class FileRetention implements Reclaimer, AutoCloseable {
     }
   }
 
-  /** Begins a pass, and waits a moment for its end. */
+  /** Triggers a pass, and waits up to two seconds for it to finish. */
   public void applySoon() {
     CompletableFuture<Boolean> pass = requireNonNull(nextPass.get()).copy();
     task.wake();
@@ -154,12 +159,13 @@ public final class FileRetention implements Reclaimer, AutoCloseable {
             .getFirst();
     boolean isComplete = !hasMore;
     for (BooleanSupplier hasTime = timeLimit(); hasMore && hasTime.getAsBoolean(); ) {
-      Optional<Boolean> step = inTurn(batch -> reviewIn(batch).reviewChanges());
+      Optional<Boolean> step = tryWithLock(batch -> reviewIn(batch).reviewChanges());
       hasMore = step.orElse(false);
       isComplete = !step.orElse(true);
     }
     readAccounts();
-    // Otherwise the accounts lack some new files, whose charges must not be forgotten.
+    // After an incomplete review the totals are missing some new files, so keep the bytes that were
+    // provisionally charged to each client's quota.
     if (isComplete) {
       files.counted(accounts.byClient(FileState.IN_QUOTA));
     }
@@ -179,8 +185,8 @@ public final class FileRetention implements Reclaimer, AutoCloseable {
     }
     return switch (database.blobs().place()) {
       case FOLDER ->
-          usualRoom.update(
-                  room().free() + accounts.bytes(FileState.EVICTABLE) + freshBytes(),
+          peakSpace.update(
+                  diskSpace().free() + accounts.bytes(FileState.EVICTABLE) + freshBytes(),
                   clock.instant())
               / 2;
       case DATABASE -> 20L << 30;
@@ -193,22 +199,23 @@ public final class FileRetention implements Reclaimer, AutoCloseable {
   }
 
   /**
-   * A pin or a backup delays a deletion. Such files count as gone, or others would go in their
-   * place.
+   * Returns the disk space, counting files whose deletion is delayed by a pin or a backup as free.
+   * Otherwise other files would be evicted unnecessarily.
    */
-  private DiskRoom room() {
-    return database.folder().quota().room().plus(database.blobs().unusedBytes());
+  private DiskSpace diskSpace() {
+    return database.folder().quota().diskSpace().plus(database.blobs().unusedBytes());
   }
 
-  private void makeRoom() {
-    DiskRoom disk = room();
+  private void freeDiskSpace() {
+    DiskSpace disk = diskSpace();
     free(FileState.DISPOSABLE, disk.reserve() - disk.forNewJobs());
     Instant now = clock.instant();
-    if (room().forNewJobs() > 0) {
-      hadRoomAt = now;
-    } else if (now.minus(MIN_FULL_TIME).isAfter(hadRoomAt)) {
-      hadRoomAt = now;
-      // Within its reserve, the disk has no room for the rows of children and results either.
+    if (diskSpace().forNewJobs() > 0) {
+      hadSpaceAt = now;
+    } else if (now.minus(MIN_FULL_TIME).isAfter(hadSpaceAt)) {
+      hadSpaceAt = now;
+      // Reclaim enough space to restore the reserve, because until then the rows of children and
+      // results cannot be stored either.
       demands.add(new Demand(disk.free() - disk.aboveReserve(), Purpose.ACCEPTED_JOB));
     }
     for (Demand demand :
@@ -216,7 +223,7 @@ public final class FileRetention implements Reclaimer, AutoCloseable {
             .sorted(Comparator.comparing(Demand::purpose).thenComparingLong(Demand::wantedFree))
             .toList()) {
       demands.remove(demand);
-      long shortage = demand.wantedFree() - room().free();
+      long shortage = demand.wantedFree() - diskSpace().free();
       if (shortage <= evictableBytes(demand.purpose())) {
         free(statesFor(demand.purpose()), shortage);
       }
@@ -224,45 +231,41 @@ public final class FileRetention implements Reclaimer, AutoCloseable {
   }
 
   private void free(Set<FileState> states, long bytes) {
-    evict(
-        states,
-        Math.max(0, accounts.bytes(states) - bytes),
-        Long.MAX_VALUE,
-        "the disk is short of room");
+    evict(states, Math.max(0, accounts.bytes(states) - bytes), Long.MAX_VALUE, "disk space is low");
   }
 
-  /** Evicts files in these states until they have no more bytes than the target. */
+  /** Evicts files in the given states until their total size is at most {@code target} bytes. */
   private void evict(Set<FileState> states, long target, long maxFileSize, String reason) {
     if (accounts.bytes(states) <= target) {
       return;
     }
-    boolean hasTurn = true;
+    boolean hasLock = true;
     for (BooleanSupplier hasTime = timeLimit();
-        hasTurn && accounts.bytes(states) > target && hasTime.getAsBoolean(); ) {
-      Optional<List<Eviction>> portion =
-          inTurn(batch -> reviewIn(batch).evict(states, target, maxFileSize));
-      portion.filter(it -> !it.isEmpty()).ifPresent(it -> report(it, reason));
-      hasTurn = portion.isPresent();
+        hasLock && accounts.bytes(states) > target && hasTime.getAsBoolean(); ) {
+      Optional<List<Eviction>> evictions =
+          tryWithLock(batch -> reviewIn(batch).evict(states, target, maxFileSize));
+      evictions.filter(it -> !it.isEmpty()).ifPresent(it -> report(it, reason));
+      hasLock = evictions.isPresent();
       readAccounts();
     }
     deleteUnused();
   }
 
-  private void report(List<Eviction> portion, String reason) {
-    portion.forEach(it -> evicted.merge(it.state(), 1L, Long::sum));
-    boolean isLoss = portion.stream().anyMatch(it -> !FileState.DISPOSABLE.contains(it.state()));
+  private void report(List<Eviction> evictions, String reason) {
+    evictions.forEach(it -> evicted.merge(it.state(), 1L, Long::sum));
+    boolean isLoss = evictions.stream().anyMatch(it -> !FileState.DISPOSABLE.contains(it.state()));
     LOG.atLevel(isLoss ? Level.WARN : Level.DEBUG)
         .log(
-            "{} files of {} with {} bytes were deleted, because {}. They belonged to the jobs {}.",
-            portion.size(),
+            "Deleted {} files of {} ({} bytes), because {}. Affected jobs: {}.",
+            evictions.size(),
             isLoss ? "results or dead jobs" : "used payloads or released jobs",
-            portion.stream().mapToLong(Eviction::size).sum(),
+            evictions.stream().mapToLong(Eviction::size).sum(),
             reason,
-            portion.stream().flatMap(it -> it.jobs().stream()).distinct().toList());
+            evictions.stream().flatMap(it -> it.jobs().stream()).distinct().toList());
   }
 
   /** Runs a transaction, or returns empty if another requester is working on the files. */
-  private <T> Optional<T> inTurn(GroupWriter.Call<T> work) {
+  private <T> Optional<T> tryWithLock(GroupWriter.Call<T> work) {
     GroupWriter.Call<Optional<T>> call =
         batch ->
             StoreLock.BLOBS.tryAcquire(batch) ? Optional.of(work.runIn(batch)) : Optional.empty();
@@ -273,9 +276,12 @@ public final class FileRetention implements Reclaimer, AutoCloseable {
     return new FileReview(batch, database, files, clock.instant());
   }
 
-  /** Tells a part of the pass that begins now whether it may continue. */
+  /**
+   * Starts the time limit for one phase of a pass. The returned supplier reports whether the phase
+   * may continue.
+   */
   private BooleanSupplier timeLimit() {
-    long end = System.nanoTime() + MAX_PART_TIME.toNanos();
+    long end = System.nanoTime() + MAX_PHASE_TIME.toNanos();
     return () -> {
       boolean isLate = System.nanoTime() - end > 0;
       isBehind |= isLate;
@@ -303,12 +309,12 @@ public final class FileRetention implements Reclaimer, AutoCloseable {
     return freshBytes() + database.blobs().unusedBytes();
   }
 
-  /** The figures of the latest pass. Never waits. */
+  /** Returns the statistics from the latest pass. Does not block. */
   public FileUsage usage() {
     long results =
         accounts.bytes(Set.of(FileState.RESULT, FileState.DEAD_PAYLOAD, FileState.FRESH));
-    // The disk may be full before the limit is reached.
-    DiskRoom disk = isInFolder() ? database.folder().quota().latestRoom() : DiskRoom.UNKNOWN;
+    // Report a lower limit if the disk would fill up before the configured limit is reached.
+    DiskSpace disk = isInFolder() ? database.folder().quota().latestDiskSpace() : DiskSpace.UNKNOWN;
     long fitting = results + Math.max(0, disk.aboveReserve() + evictableBytes(Purpose.UPLOAD));
     return new FileUsage(
         accounts.bytes(EnumSet.allOf(FileState.class)),

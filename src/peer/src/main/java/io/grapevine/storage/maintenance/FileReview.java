@@ -31,33 +31,35 @@ import org.springframework.jdbc.core.RowCallbackHandler;
 import org.springframework.jdbc.core.RowMapper;
 
 /**
- * One transaction of {@link FileRetention}, which brings some states of files up to date, or evicts
- * some files. Its cost does not depend on how many the store has.
+ * A single transaction of {@link FileRetention}, which updates the states of some files or evicts
+ * some files. Its cost does not depend on the number of files in the store.
  *
- * <p>Whether a file must stay follows from the rows of its jobs, but asking that of every file
- * would read the whole store. So the answer is kept in three steps, like a materialized view: each
- * row of {@code file_uses} has a {@link FileState}, {@code client_files} has the highest one for
- * each file, and {@code file_accounts} has the sums. Each use also names the job and the time that
- * can change its state.
+ * <p>Whether a file must be retained can be derived from its jobs' rows, but doing so for every
+ * file would scan the entire store. The result is therefore materialized at three levels: each row
+ * of {@code file_uses} (a <em>use</em>, that is, a job's reference to a file) has a {@link
+ * FileState}, {@code client_files} has the highest state per file, and {@code file_accounts} has
+ * the total sizes. Each use also records the job and the time that can change its state.
  *
- * <p>For example, the payload of a waiting job is {@code NEEDED} and depends on that job. The
- * transaction that fails the job adds it to {@code changed_jobs}. The next review finds the use by
- * that, makes it {@code FRESH}, and notes the end of its hour, at which it becomes a {@code
- * DEAD_PAYLOAD}.
+ * <p>For example, a waiting job's payload is {@code NEEDED} and depends on that job. The
+ * transaction that fails the job inserts it into {@code changed_jobs}. The next review finds the
+ * use through that row, makes it {@code FRESH}, and schedules another review an hour later, when it
+ * becomes a {@code DEAD_PAYLOAD}.
  *
- * <p>Other transactions only insert such notes, and reviews take turns under {@link
- * StoreLock#BLOBS}. So a review that has missed a change is always followed by one that sees its
- * note.
+ * <p>Other transactions only insert such change records, and reviews are serialized by {@link
+ * StoreLock#BLOBS}. So if a review misses a change, a later review always sees its record.
  */
 final class FileReview {
-  /** How long an upload without a job, a result, and each file of a dead job must stay. */
+  /** The minimum retention time for unreferenced uploads, results, and dead jobs' files. */
   private static final long MIN_KEPT_NANOS = Duration.ofHours(1).toNanos();
 
-  /** A needed use is reviewed after this time even without a note, as a repair. */
+  /**
+   * The interval after which a {@code NEEDED} file reference is reviewed even without a change
+   * record, as a safety net.
+   */
   private static final long MAX_UNREVIEWED_NANOS = Duration.ofDays(1).toNanos();
 
-  /** The most rows that one statement reads. */
-  private static final int PORTION = 1_000;
+  /** Maximum number of rows that one statement reads. */
+  private static final int BATCH_SIZE = 1_000;
 
   private static final int EVICTIONS = 100;
 
@@ -66,13 +68,13 @@ final class FileReview {
   private final SqlJobFiles files;
   private final long now;
 
-  /** The changes that are still to be sent, by the names of their statements. */
+  /** The updates that have not been sent yet, grouped by their SQL. */
   private final Map<String, List<Sql>> changes = new LinkedHashMap<>();
 
   /** The files whose uses have changed. */
   private final Set<FileKey> touched = new LinkedHashSet<>();
 
-  /** A file that has lost its last use, and the roots of the jobs that had it. */
+  /** An evicted file, with the root jobs of the trees that used it. */
   record Eviction(FileState state, long size, Set<JobId> jobs) {}
 
   private record FileKey(Digest digest, String client) {
@@ -89,7 +91,7 @@ final class FileReview {
     }
   }
 
-  /** The caller holds {@link StoreLock#BLOBS}. */
+  /** The caller must hold {@link StoreLock#BLOBS}. */
   FileReview(WriteBatch batch, Database database, SqlJobFiles files, Instant now) {
     this.batch = batch;
     this.database = database;
@@ -99,18 +101,18 @@ final class FileReview {
 
   // States
 
-  /** Reviews one portion of what has changed, and returns whether there may be more. */
+  /** Reviews one batch of changes, and returns whether more may remain. */
   boolean reviewChanges() throws SQLException {
     List<Map.Entry<JobId, Long>> jobs =
         batch.query(
-            files.sql("next_changed_jobs").with("limit", PORTION),
+            files.sql("next_changed_jobs").with("limit", BATCH_SIZE),
             (row, _) -> Map.entry(Columns.job(row, "job"), row.getLong("nonce")));
     int dependent =
         forEach(
             files
                 .sql("dependent_uses")
                 .with("jobs", jobs.stream().map(Map.Entry::getKey).toList())
-                .with("limit", PORTION),
+                .with("limit", BATCH_SIZE),
             use ->
                 change(
                     files
@@ -119,9 +121,9 @@ final class FileReview {
                         .with("digest", use.getBytes("digest"))
                         .with("role", use.getString("role"))));
     send();
-    if (dependent == PORTION) {
-      // A reviewed use may depend on the same job again, so all are made due before the first
-      // review.
+    if (dependent == BATCH_SIZE) {
+      // Mark all dependent uses as due before reviewing any. A reviewed use may still depend on the
+      // same job, so this query would otherwise keep returning that use.
       return true;
     }
     jobs.forEach(
@@ -131,10 +133,11 @@ final class FileReview {
                     .sql("delete_changed_job")
                     .with("job", it.getKey())
                     .with("nonce", it.getValue())));
-    int due = forEach(files.sql("due_uses").with("now", now).with("limit", PORTION), this::review);
+    int due =
+        forEach(files.sql("due_uses").with("now", now).with("limit", BATCH_SIZE), this::review);
     int deleted =
         forEach(
-            files.sql("next_changed_files").with("limit", PORTION),
+            files.sql("next_changed_files").with("limit", BATCH_SIZE),
             file -> {
               touched.add(FileKey.of(file));
               change(
@@ -145,10 +148,12 @@ final class FileReview {
                       .with("nonce", file.getLong("nonce")));
             });
     recount();
-    return jobs.size() == PORTION || due == PORTION || deleted == PORTION;
+    return jobs.size() == BATCH_SIZE || due == BATCH_SIZE || deleted == BATCH_SIZE;
   }
 
-  /** Gives a use its state, or deletes it if it has served its purpose. */
+  /**
+   * Recomputes the state of a file reference, or deletes the reference if it is no longer needed.
+   */
   private void review(ResultSet use) throws SQLException {
     long since = use.getLong("since");
     if (roleOf(use) == Role.UPLOAD) {
@@ -159,7 +164,7 @@ final class FileReview {
       }
       return;
     }
-    // This job takes the place of the file's upload, if there was one.
+    // The job's reference replaces the upload's temporary reference to the file, if there is one.
     change(
         files
             .sql("delete_use")
@@ -223,7 +228,10 @@ final class FileReview {
 
   // Accounts
 
-  /** Brings the rows of the touched files and their accounts in line with their uses. */
+  /**
+   * Updates {@code client_files} and {@code file_accounts} for the files whose references have
+   * changed.
+   */
   private void recount() throws SQLException {
     send();
     if (touched.isEmpty()) {
@@ -282,8 +290,9 @@ final class FileReview {
   // Eviction
 
   /**
-   * Evicts one portion of the files in these states, unless they have no more than the target. It
-   * reads the accounts itself, so two requesters never both evict for the same surplus.
+   * Evicts one batch of the files in the given states, if their total size exceeds the target. It
+   * reads the accounts within this transaction, so two requesters never both evict for the same
+   * excess.
    *
    * @param target the target size in bytes
    * @param maxFileSize the size above which a file is evicted first, so that it does not displace
@@ -296,7 +305,7 @@ final class FileReview {
     if (surplus <= 0) {
       return List.of();
     }
-    FileAccounts.Account loser = accounts.nextToLose(states);
+    FileAccounts.Account victim = accounts.nextToEvict(states);
     List<CountedFile> candidates = new ArrayList<>();
     for (FileState state : EnumSet.copyOf(states)) {
       candidates.addAll(
@@ -312,13 +321,14 @@ final class FileReview {
           batch.query(
               files
                   .sql("next_to_evict")
-                  .with("state", loser.state().column())
-                  .with("client", loser.client())
+                  .with("state", victim.state().column())
+                  .with("client", victim.client())
                   .with("limit", EVICTIONS),
               CountedFile::of);
     }
-    // An account loses only a part of its bytes at a time, since another may be nearly as large.
-    List<Eviction> evicted = evict(candidates, Math.min(surplus, loser.bytes() / 16));
+    // Evict only a fraction of the account's bytes at a time, because another account may be nearly
+    // as large.
+    List<Eviction> evicted = evict(candidates, Math.min(surplus, victim.bytes() / 16));
     recount();
     return evicted;
   }
@@ -326,7 +336,7 @@ final class FileReview {
   private List<Eviction> evict(List<CountedFile> candidates, long bytes) throws SQLException {
     List<Eviction> evicted = new ArrayList<>();
     long bytesLeft = bytes;
-    int rowsLeft = PORTION;
+    int rowsLeft = BATCH_SIZE;
     for (Iterator<CountedFile> each = candidates.iterator();
         each.hasNext() && bytesLeft > 0 && rowsLeft > 0; ) {
       CountedFile file = each.next();
@@ -348,7 +358,8 @@ final class FileReview {
               });
       batch.execute(files.sql("forbid_reuse").with("jobs", incomplete));
       send();
-      // If a use is left because it is needed, its review takes the file out of the candidates.
+      // If a reference remains, the file is still needed. Reviewing that reference updates the
+      // file's state, so that it is no longer an eviction candidate.
       if (forEach(
                   files
                       .sql("any_use_of_file")

@@ -5,30 +5,33 @@ import java.sql.SQLException;
 import java.util.Set;
 
 /**
- * How much a stored file is still wanted, from least to most. The columns {@code state} have the
- * ordinal, so the order must not change without a migration.
+ * The retention priority of a stored file, from lowest to highest. The {@code state} columns store
+ * the ordinal, so the order must not change without a migration.
  */
 public enum FileState {
-  /** Its client is done with the job, or it is a part of a tree that has run out of space. */
+  /**
+   * The client has released the file's job, or the file belongs to a tree that ran out of disk
+   * space.
+   */
   RELEASED,
-  /** It is in the payload of a job that has succeeded. */
+  /** The file is in the payload of a successful job. */
   SPENT_PAYLOAD,
-  /** It is in a result, or belongs to a child of a dead tree. */
+  /** The file is in a result, or belongs to a child of a tree that did not succeed. */
   RESULT,
-  /** It is in the payload of a dead job, which cannot be retried without it. */
+  /** The file is in the payload of a dead job, which cannot be retried without it. */
   DEAD_PAYLOAD,
-  /** It must stay until its job has been over for an hour. */
+  /** The file is protected until an hour after its job has finished. */
   FRESH,
-  /** It must stay for an unfinished job, a callback or a recent upload. */
+  /** The file is needed by an unfinished job or a pending callback, or was uploaded recently. */
   NEEDED;
 
-  /** The files that count in their client's quota. */
+  /** The states that count against a client's quota. */
   public static final Set<FileState> IN_QUOTA = Set.of(FRESH, NEEDED);
 
-  /** The files that no client is expected to come back for. */
+  /** The states of files that no client is expected to download. */
   public static final Set<FileState> DISPOSABLE = Set.of(RELEASED, SPENT_PAYLOAD);
 
-  /** The files that count against the limit for results. */
+  /** The states that count against the size limit for results. */
   static final Set<FileState> RESULTS = Set.of(RESULT, DEAD_PAYLOAD);
 
   public static final Set<FileState> EVICTABLE =

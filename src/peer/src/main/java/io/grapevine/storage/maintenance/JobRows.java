@@ -7,9 +7,9 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
 
-/** Port: what maintenance needs from the tables of jobs. */
+/** The operations on the job tables that the maintenance tasks need. */
 public interface JobRows {
-  /** Returns a statement of {@code jobs.sql}. */
+  /** Returns the named statement from {@code jobs.sql}. */
   Sql sql(String name);
 
   /**

@@ -30,18 +30,21 @@ import java.util.stream.Stream;
 import org.springframework.jdbc.core.RowCallbackHandler;
 
 /**
- * Counts the store, for quotas and meters. Counting a million rows takes a noticeable time, so it
- * is done about once a second, and less often while it is slow. In between, the jobs that this
- * requester stores and ends are added and taken away. Safe for use by many threads.
+ * Counts the stored jobs, for quotas and metrics. Counting a million rows is expensive, so a full
+ * count runs about once a second, and less often if it is slow. In between, the counts are adjusted
+ * for the jobs that this requester stores and finishes. Thread-safe.
  */
 public final class QueueCounts implements StoredQueue, AutoCloseable {
 
   private static final Duration MIN_INTERVAL = Duration.ofSeconds(1);
 
-  /** While a count takes less than this, operators get a fresh one. */
+  /**
+   * If the last count took less than this, {@link #byType} recounts instead of using the cached
+   * numbers.
+   */
   private static final Duration QUICK = Duration.ofMillis(100);
 
-  /** So many rows cost too little to be worth remembering their count. */
+  /** The number of rows up to which counting is cheap enough not to need caching. */
   static final int FEW_ROWS = 2_000;
 
   private static final Duration MAX_DEAD_AGE = Duration.ofMinutes(1);
@@ -67,7 +70,7 @@ public final class QueueCounts implements StoredQueue, AutoCloseable {
   /** The jobs that this requester has stored since the latest count began, by client. */
   private final Map<String, Size> stored = new HashMap<>();
 
-  /** The jobs that it has ended since then. */
+  /** The jobs that this requester has finished since the latest count began, by client. */
   private final Map<String, Size> ended = new HashMap<>();
 
   private record DeadJobs(Map<WorkType, Long> byType, long changes, long countedAt) {}
@@ -110,7 +113,8 @@ public final class QueueCounts implements StoredQueue, AutoCloseable {
   }
 
   /**
-   * Notes that this requester has stored a job, if the sign is 1, or has ended one, if it is -1.
+   * Adjusts the counts for a job that this requester has stored ({@code sign} is 1) or finished
+   * ({@code sign} is -1).
    */
   public synchronized void changed(JobSpec job, int sign) {
 
@@ -128,10 +132,12 @@ public final class QueueCounts implements StoredQueue, AutoCloseable {
     synchronized (counting) {
       countTook = recount();
     }
-    return PeriodicTask.pauseAfter(countTook.toNanos(), MIN_INTERVAL);
+    return PeriodicTask.delayAfter(countTook.toNanos(), MIN_INTERVAL);
   }
 
-  /** The jobs of each type, without its rules. Waits for the store. */
+  /**
+   * Returns the job counts of each work type, without the queue's rules. Blocks on the database.
+   */
   public Map<WorkType, Queues.State> byType(Instant now) {
     if (countTook.compareTo(QUICK) < 0) {
       count();
@@ -148,8 +154,8 @@ public final class QueueCounts implements StoredQueue, AutoCloseable {
   }
 
   /**
-   * Many dead jobs are counted again only after a change here, or after a minute for those of other
-   * requesters.
+   * Returns the number of dead jobs by type. A large count is cached until a local change, or for
+   * at most a minute so that other requesters' changes are picked up.
    */
   private Map<WorkType, Long> deadJobs() {
     DeadJobs latest = deadJobs;
@@ -167,17 +173,20 @@ public final class QueueCounts implements StoredQueue, AutoCloseable {
     return dead;
   }
 
-  /** Notes that this requester has ended, retried or deleted a dead job. */
+  /**
+   * Invalidates the cached count of dead jobs, after this requester has finished, retried or
+   * deleted one.
+   */
   public void deadJobsChanged() {
     deadChanges.increment();
   }
 
-  /** How many jobs this requester has stored or ended since its start. */
+  /** Returns the number of jobs that this requester has stored or finished since startup. */
   synchronized long changes() {
     return changes;
   }
 
-  /** Replaces the tally, and returns how long that took. */
+  /** Recounts the unfinished jobs, and returns how long that took. */
   private Duration recount() {
     long begin = System.nanoTime();
     synchronized (this) {
@@ -196,8 +205,9 @@ public final class QueueCounts implements StoredQueue, AutoCloseable {
   }
 
   /**
-   * A count may or may not have seen the jobs that were stored or ended while it ran, so it only
-   * gives a range. The running tally is kept if it lies in that range.
+   * Merges a client's incrementally maintained total with a new count. The count may or may not
+   * include jobs that were stored or finished while it ran, so it only gives a lower and an upper
+   * bound. The total is clamped to these bounds.
    */
   private void reconcile(String client, Tally next) {
     Size counted = next.byClient.getOrDefault(client, Size.ZERO);
@@ -269,7 +279,7 @@ public final class QueueCounts implements StoredQueue, AutoCloseable {
                 .list());
   }
 
-  /** Counts the idempotency keys of each client. Waits for the store. */
+  /** Counts the idempotency keys of each client. Blocks on the database. */
   Map<String, Long> countKeys() {
     Map<String, Long> counted = new HashMap<>();
     RowCallbackHandler add =

@@ -3,7 +3,7 @@ package io.grapevine.storage.maintenance;
 import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.coordination.queue.StoredQueue;
 import io.grapevine.coordination.queue.StoredQueue.Size;
-import io.grapevine.files.DiskRoom;
+import io.grapevine.files.DiskSpace;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
@@ -39,35 +39,42 @@ import java.util.function.ToLongFunction;
 import org.springframework.jdbc.core.RowMapper;
 
 /**
- * Deletes finished jobs that are too old or too many, a few in each transaction, so that other
- * writes do not wait long. Requesters that share a database each apply their own limits to all
- * jobs.
+ * Deletes finished jobs that exceed the age, count or size limits. It uses small transactions, so
+ * that other writes are not delayed for long. Requesters that share a database each apply their own
+ * limits to all jobs.
  *
- * <p>Successes and dead jobs have separate limits, because people look for the dead ones, and a
- * stream of successes must not push those out. Above a limit, the oldest jobs of the largest
- * <em>account</em> go first, which is one client's jobs with one outcome. So one client cannot push
- * out the results of the others, nor can many cancellations push out a few failures.
+ * <p>Successful and dead jobs have separate limits, because users need to inspect dead jobs, and a
+ * stream of successes must not evict them. When a limit is exceeded, the oldest jobs of the largest
+ * <em>account</em> are deleted first. An account is the set of one client's jobs with the same
+ * outcome. One client therefore cannot evict other clients' results, and many cancellations cannot
+ * evict a few failures.
  *
- * <p>Only the bytes in rows count here, so no file pushes out a job; see {@link FileRetention}.
- * Before any success is deleted for its size, the large payloads of successes are dropped, since a
- * client comes back for the result. They are also dropped when SQLite's disk nears its reserve. A
- * success that its client has released is then deleted as a whole.
+ * <p>Only bytes stored in rows count here, so files never cause a job to be deleted; see {@link
+ * FileRetention}. Before any successful job is deleted because of the size limit, the large
+ * payloads of successful jobs are dropped, since clients mostly need the result. These payloads are
+ * also dropped when SQLite's disk is nearly full, and successful jobs that their clients have
+ * released are then deleted entirely.
  *
- * <p>A tree counts as one job with the size of all, and the children follow when its root is
- * deleted. A job stays as long as its callback is pending, and until the jobs that wait for it have
- * been updated. An idempotency key stays for a day, even if its job does not.
+ * <p>A tree counts as one job with the total size of all its jobs, and its children are deleted
+ * after its root. A job is retained while its callback is pending, and until the jobs that wait for
+ * it have been updated. An idempotency key is retained for a day, even if its job is deleted
+ * earlier.
  *
- * <p>Counting reads a whole index, so a large store is counted only after it has grown by a
- * hundredth. The cost thus follows what has changed, and the limits may be exceeded by that much.
+ * <p>Counting scans an entire index, so a large store is recounted only after it has grown by 1%.
+ * The cost is thus proportional to the rate of change, and the limits may be exceeded by that
+ * margin.
  */
 public final class Retention implements AutoCloseable {
 
   private static final Duration INTERVAL = Duration.ofSeconds(30);
 
-  /** A temporary store is cleaned more often, since its file may be in memory, on a tmpfs. */
+  /**
+   * A temporary store is cleaned more often, since its file may be on a tmpfs, where it uses
+   * memory.
+   */
   private static final Duration TEMPORARY_INTERVAL = Duration.ofSeconds(2);
 
-  private static final Duration WRITE_LIMIT = Duration.ofSeconds(60);
+  private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(60);
 
   /**
    * The minimum retention of a large tree. Its rows may exceed the whole byte limit, and its client
@@ -75,29 +82,32 @@ public final class Retention implements AutoCloseable {
    */
   private static final Duration MIN_LARGE_KEPT = Duration.ofMinutes(10);
 
-  /** The rows that one statement counts. */
+  /** Maximum number of rows that one statement counts. */
   private static final int ROWS_PER_COUNT = 50_000;
 
   /**
-   * A large store is counted again once it has grown by one part in so many, or after {@link
+   * A large store is recounted after it has grown by {@code 1 / GROWTH_DIVISOR}, or after {@link
    * #MAX_COUNT_AGE}.
    */
-  private static final int GROWTH_PARTS = 100;
+  private static final int GROWTH_DIVISOR = 100;
 
   private static final Duration MAX_COUNT_AGE = Duration.ofHours(1);
 
   private static final Duration KEYS_KEPT = Duration.ofHours(24);
 
-  /** How long keys are kept even if their client has more than {@link StoredQueue#MAX_KEYS}. */
+  /**
+   * The minimum retention of idempotency keys, even if their client has more than {@link
+   * StoredQueue#MAX_KEYS}.
+   */
   private static final Duration MIN_KEYS_KEPT = Duration.ofHours(1);
 
   private static final int KEYS_PER_WRITE = 1_000;
   private static final Size EVERYTHING = new Size(Long.MAX_VALUE, Long.MAX_VALUE);
 
-  /** Jobs that are deleted in one transaction. */
+  /** Maximum number of jobs deleted per transaction. */
   private static final int JOBS_PER_WRITE = 250;
 
-  /** The bytes of payloads that are dropped in one transaction. */
+  /** The approximate number of payload bytes dropped per transaction. */
   private static final long BYTES_PER_WRITE = 8 << 20;
 
   /** The number of free pages that the SQLite file keeps for new jobs instead of shrinking. */
@@ -114,7 +124,10 @@ public final class Retention implements AutoCloseable {
   private final Consumer<JobId> listener;
   private final PeriodicTask task;
 
-  /** About the bytes in the rows of the jobs that have ended here since the latest count. */
+  /**
+   * The approximate row size in bytes of the jobs that this requester has finished since the latest
+   * count.
+   */
   private final LongAdder grownBytes = new LongAdder();
 
   // These fields describe the latest count, and are guarded by this.
@@ -151,7 +164,7 @@ public final class Retention implements AutoCloseable {
     task.start();
   }
 
-  /** Deletes the jobs above the limits now. */
+  /** Runs one retention pass, which deletes the jobs that exceed the limits. */
   public synchronized void apply() {
     if (!isCountDue()) {
       counted.forEach(this::deleteOld);
@@ -173,8 +186,8 @@ public final class Retention implements AutoCloseable {
     countedAt = clock.instant();
   }
 
-  /** Notes that a job has ended at this requester. Never waits. */
-  public void noteGrowth(Job job) {
+  /** Adds a job that this requester has finished to the growth estimate. Does not block. */
+  public void recordGrowth(Job job) {
     long result =
         Optional.ofNullable(job.outcome())
             .map(Outcome::receipt)
@@ -186,20 +199,22 @@ public final class Retention implements AutoCloseable {
   private boolean isCountDue() {
     long changes = counts.changes() - changesAtCount;
     Duration age = Duration.between(countedAt, clock.instant()).abs();
-    // A job that has ended since the count may belong to an account that the count does not know.
+    // A job that finished after the last count may belong to an account that was not counted.
     boolean mayHaveExpired =
         changes > 0
             && (age.compareTo(config.keptFor()) > 0 || age.compareTo(config.deadKeptFor()) > 0);
     return countedRows <= QueueCounts.FEW_ROWS
-        || changes > countedRows / GROWTH_PARTS
-        || grownBytes.sum() > config.maxKeptBytes() / GROWTH_PARTS
+        || changes > countedRows / GROWTH_DIVISOR
+        || grownBytes.sum() > config.maxKeptBytes() / GROWTH_DIVISOR
         || isDiskShort()
         || mayHaveExpired
         || age.compareTo(MAX_COUNT_AGE) > 0;
   }
 
-  /** The bytes of a client's large jobs that have just finished, and cannot be deleted yet. */
-  public long bytesSparedFor(String client) {
+  /**
+   * Returns the total size of a client's large, recently finished jobs that cannot be deleted yet.
+   */
+  public long protectedBytesOf(String client) {
     return database
         .query(
             tables
@@ -236,12 +251,12 @@ public final class Retention implements AutoCloseable {
   }
 
   private boolean isDiskShort() {
-    DiskRoom disk = database.room();
+    DiskSpace disk = database.diskSpace();
     return disk.forNewJobs() < disk.reserve();
   }
 
   private void dropPayloads(List<Account> successes) {
-    DiskRoom disk = database.room();
+    DiskSpace disk = database.diskSpace();
     long shortage = disk.reserve() - disk.forNewJobs();
     long surplus =
         successes.stream().mapToLong(it -> it.size.bytes()).sum() - config.maxKeptBytes();
@@ -249,8 +264,8 @@ public final class Retention implements AutoCloseable {
     Map<String, Long> freed = new HashMap<>();
     long left = successes.isEmpty() ? 0 : Math.max(shortage, surplus);
     while (left > 0 && !task.isClosed()) {
-      long portion = Math.min(left, BYTES_PER_WRITE);
-      List<Payload> dropped = call(batch -> dropOldest(batch, portion, sparedSince));
+      long chunk = Math.min(left, BYTES_PER_WRITE);
+      List<Payload> dropped = call(batch -> dropOldest(batch, chunk, sparedSince));
       dropped.forEach(it -> freed.merge(it.client(), it.bytes(), Long::sum));
       left = dropped.isEmpty() ? 0 : left - dropped.stream().mapToLong(Payload::bytes).sum();
     }
@@ -258,7 +273,10 @@ public final class Retention implements AutoCloseable {
         it -> it.size = it.size.minus(new Size(0, freed.getOrDefault(it.client, 0L))));
   }
 
-  /** Drops the oldest payloads that make up so many bytes, and returns them. */
+  /**
+   * Drops the oldest payloads until {@code bytes} bytes have been freed, and returns the dropped
+   * payloads.
+   */
   private List<Payload> dropOldest(WriteBatch batch, long bytes, long sparedSince)
       throws SQLException {
     List<Payload> oldest =
@@ -290,7 +308,8 @@ public final class Retention implements AutoCloseable {
       ToLongFunction<Size> measure = kept.jobs() > config.maxKept() ? Size::jobs : Size::bytes;
       Account account =
           Collections.max(accounts, Comparator.comparingLong(one -> measure.applyAsLong(one.size)));
-      // An account loses only a part of its bytes at a time, since another may be nearly as large.
+      // Delete only a fraction of the account's bytes at a time, because another account may be
+      // nearly as large.
       Size surplus =
           new Size(
               kept.jobs() - config.maxKept(),
@@ -306,13 +325,19 @@ public final class Retention implements AutoCloseable {
     }
   }
 
-  /** Deletes the keys that a client with so many of them cannot keep. */
+  /**
+   * Deletes a client's idempotency keys that are too old or exceed its limit. {@code keys} is the
+   * client's current number of keys.
+   */
   public void deleteOldKeys(String client, long keys) {
     long left = keys - deleteKeys(client, KEYS_KEPT, keys);
     var _ = deleteKeys(client, MIN_KEYS_KEPT, left - StoredQueue.MAX_KEYS);
   }
 
-  /** Deletes up to so many of the oldest keys whose jobs are gone, and returns their number. */
+  /**
+   * Deletes up to {@code wanted} of the oldest idempotency keys of deleted jobs, and returns the
+   * number deleted.
+   */
   private long deleteKeys(String client, Duration minAge, long wanted) {
     Instant before = clock.instant().minus(minAge);
     Sql any = tables.sql("has_old_keys").with("client", client).with("before", before);
@@ -335,8 +360,8 @@ public final class Retention implements AutoCloseable {
   }
 
   /**
-   * Sums up the accounts. Jobs that ended at the same instant as the last of a portion are missed,
-   * which only keeps a few more.
+   * Computes the size of each account, in chunks. Jobs that finished at the same instant as a
+   * chunk's last job may be missed, but the only consequence is that a few extra jobs are retained.
    */
   private List<Account> count() {
     countedAt = Instant.EPOCH; // If this pass fails, the next one counts again.
@@ -344,10 +369,10 @@ public final class Retention implements AutoCloseable {
     changesAtCount = counts.changes();
     grownBytes.reset();
     Map<List<String>, Account> accounts = new LinkedHashMap<>();
-    List<Sum> portion = List.of(new Sum("", "", 0, 0, Size.ZERO, 0));
+    List<Sum> chunk = List.of(new Sum("", "", 0, 0, Size.ZERO, 0));
     for (long rows = ROWS_PER_COUNT; rows == ROWS_PER_COUNT; countedRows += rows) {
-      Sum last = portion.getLast();
-      portion =
+      Sum last = chunk.getLast();
+      chunk =
           database
               .query(
                   tables
@@ -360,8 +385,8 @@ public final class Retention implements AutoCloseable {
                       .with("limit", ROWS_PER_COUNT),
                   Sum::of)
               .list();
-      rows = portion.stream().mapToLong(Sum::rows).sum();
-      for (Sum sum : portion) {
+      rows = chunk.stream().mapToLong(Sum::rows).sum();
+      for (Sum sum : chunk) {
         if (sum.oldest() != Long.MAX_VALUE) {
           Account account =
               accounts.computeIfAbsent(
@@ -378,11 +403,11 @@ public final class Retention implements AutoCloseable {
   }
 
   /**
-   * Deletes the jobs and batches of an account that finished first.
+   * Deletes an account's oldest finished jobs and batches.
    *
    * @param sparedSince the finish time after which large jobs are exempt
    * @param before the time before which a job must have finished to be deleted
-   * @param surplus the number of jobs and bytes to free; no more is deleted than that takes
+   * @param surplus the number of jobs and bytes to free; deletion stops once both are reached
    */
   private Size deleteOldest(Account account, long sparedSince, long before, Size surplus) {
     List<Finished> oldest =
@@ -406,7 +431,7 @@ public final class Retention implements AutoCloseable {
     return deleted;
   }
 
-  /** The first jobs that make up a surplus. */
+  /** Returns the shortest prefix of the jobs that covers the surplus, or all jobs if none does. */
   private static List<Finished> covering(Size surplus, List<Finished> jobs) {
     long bytes = 0;
     for (int count = 1; count <= jobs.size(); count++) {
@@ -420,8 +445,8 @@ public final class Retention implements AutoCloseable {
   }
 
   /**
-   * Only the planner settings of the writer keep PostgreSQL from sorting a whole account for each
-   * portion.
+   * Runs a query for finished jobs on the writer, whose planner settings keep PostgreSQL from
+   * sorting an entire account for each batch.
    */
   private List<Finished> finished(Sql query) {
     RowMapper<Finished> mapper =
@@ -471,11 +496,11 @@ public final class Retention implements AutoCloseable {
   }
 
   private <T> T call(GroupWriter.Call<T> call) {
-    return StoreFailures.await(database.writer().call(call), WRITE_LIMIT);
+    return StoreFailures.await(database.writer().call(call), WRITE_TIMEOUT);
   }
 
   private void write(Write write) {
-    StoreFailures.await(database.writer().submit(write), WRITE_LIMIT);
+    StoreFailures.await(database.writer().submit(write), WRITE_TIMEOUT);
   }
 
   @Override
@@ -483,7 +508,10 @@ public final class Retention implements AutoCloseable {
     task.close();
   }
 
-  /** What one portion has of an account. Without a root, {@code oldest} is the largest long. */
+  /**
+   * One account's totals within one chunk of the count. {@code oldest} is {@link Long#MAX_VALUE} if
+   * the chunk has no deletable root job.
+   */
   private record Sum(
       String outcome, String client, long rows, long latest, Size size, long oldest) {
     static Sum of(ResultSet row, int number) throws SQLException {
@@ -507,7 +535,10 @@ public final class Retention implements AutoCloseable {
     final JobStatus outcome;
     Size size;
 
-    /** No job that can be deleted finished earlier, so the next query need not read those again. */
+    /**
+     * A lower bound on the finish time of this account's deletable jobs, so that the next query can
+     * skip older rows.
+     */
     long oldest;
 
     Account(String client, JobStatus outcome, Size size, long oldest) {

@@ -14,12 +14,12 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /**
- * Where a store has the bytes of its files. A blob is {@linkplain #put put} here first, and then
- * named by rows of {@code file_uses}. It is deleted when no row names it. Reads detect damage, and
- * drop the damaged blob. Implementations are thread-safe.
+ * Content storage for a store's files. A blob is first {@linkplain #put stored} here, and then
+ * referenced by rows of {@code file_uses}. It is deleted once no row references it. Reads detect
+ * corruption and discard the corrupt blob. Implementations are thread-safe.
  */
 public interface BlobStore extends Blob.Source {
-  /** Where new blobs are kept. */
+  /** The storage location for new blobs. */
   enum Place {
     FOLDER,
     DATABASE,
@@ -29,14 +29,15 @@ public interface BlobStore extends Blob.Source {
   Place place();
 
   /**
-   * Stores those of the blobs that are missing, and waits until they are durable. All are then
-   * spared for a while, so that {@link #require} hardly ever fails.
+   * Stores any of the given blobs that are missing, and waits until they are durable. All given
+   * blobs are then temporarily protected from deletion, so that a subsequent {@link #require}
+   * rarely fails.
    */
   void put(JobId job, Stream<Blob> blobs) throws IOException;
 
   /**
-   * Like {@link #put} for a list of files. The store's writer reads those, and so they never go to
-   * a bucket.
+   * Like {@link #put}, but for a file list. File lists are never stored in a bucket, because the
+   * writer thread has to read them.
    */
   default void putList(JobId job, Blob list) throws IOException {
     put(job, Stream.of(list));
@@ -47,50 +48,53 @@ public interface BlobStore extends Blob.Source {
     return Optional.empty();
   }
 
-  /** How many writes to a bucket have failed or were refused. */
+  /** Returns the number of bucket writes that have failed or were rejected. */
   default long failedWrites() {
     return 0;
   }
 
-  /**
-   * Makes the write that names a blob fail with {@link #missing}, unless the blob is still there.
-   */
+  /** Fails the write with {@link #missing} if the given blob no longer exists. */
   void require(WriteBatch batch, Blob blob);
 
   /**
-   * Like {@link #put} and {@link #require} together, but within one transaction that locks no row
-   * of another job, and so never in a bucket. Repeating it for the same job changes nothing.
+   * Combines {@link #put} and {@link #require} in a single transaction that locks no other job's
+   * rows. The blob is never stored in a bucket, because a bucket write cannot be part of a
+   * transaction. Idempotent for the same job.
    */
   void insert(WriteBatch batch, JobId job, Blob blob) throws SQLException, IOException;
 
-  /** Whether a blob is there, as far as that is known without asking a bucket. */
+  /** Returns whether a blob exists, without querying the bucket. */
   boolean contains(Digest digest, long size);
 
-  /** See {@link JobFiles#isLost}. This also asks the bucket. */
+  /**
+   * Returns whether a blob is {@linkplain JobFiles#isLost lost}. Unlike {@link #contains}, this
+   * also queries the bucket.
+   */
   default boolean isLost(Digest digest, long size) {
     return !contains(digest, size);
   }
 
   /**
-   * Lets the next {@link #deleteUnused} look at blobs that have lost uses. The caller holds {@link
-   * StoreLock#BLOBS}.
+   * Marks blobs whose references were removed as candidates for the next {@link #deleteUnused}. The
+   * caller must hold {@link StoreLock#BLOBS}.
    */
   void mayBeUnused(WriteBatch batch, List<Digest> digests) throws SQLException;
 
-  /** Deletes the blobs that no row names, including what a crash has left behind. */
+  /** Deletes unreferenced blobs, including those left behind by a crash. */
   void deleteUnused(BooleanSupplier mayContinue);
 
   /**
-   * The bytes in this peer's folder whose deletion has to wait for a pin or a backup. Never waits.
+   * Returns the size in bytes of the unused local files that a pin or a backup keeps from being
+   * deleted. Does not block.
    */
   default long unusedBytes() {
     return 0;
   }
 
-  /** The mark of a backup, if the latest deletion had to wait for it. Never waits. */
+  /** Returns the backup marker file if it blocked the latest deletion. Does not block. */
   Optional<Path> blockingBackup();
 
-  /** The failure of a write whose blob is not there. */
+  /** Returns the exception for a write that references a missing blob. */
   static StoreException missing(Digest digest) {
     String message = "the file " + digest + " is missing";
     return new StoreException(message, new DamagedDataException(message));

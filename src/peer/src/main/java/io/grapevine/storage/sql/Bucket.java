@@ -48,18 +48,19 @@ import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /**
- * The objects of one store in an S3-compatible bucket. {@link SqlBlobs} decides what is here, so
- * this class never lists the bucket, and touches nothing outside the store's prefix. It is the only
- * one that needs the AWS SDK. Safe for use by many threads.
+ * Accesses one store's objects in an S3-compatible bucket. {@link SqlBlobs} tracks which objects
+ * exist, so this class never lists the bucket and touches nothing outside the store's prefix. This
+ * is the only class that depends on the AWS SDK. Thread-safe.
  *
- * <p>A copy of a blob is in objects of 32 MiB, named {@code PREFIX/STORE/COPY.0} and so on. Unlike
- * a multipart upload, they leave nothing invisible behind after a crash. Each part of 128 KiB in
- * them is preceded by its checksum, so a range is checked without reading the rest.
+ * <p>Each copy of a blob is split into 32 MiB objects, named {@code PREFIX/STORE/COPY.0} and so on.
+ * Unlike a multipart upload, this leaves no hidden data behind after a crash. Each 128 KiB part of
+ * an object is preceded by its checksum, so a range can be verified without reading the rest.
  *
- * <p>After a failed write, further writes fail at once until a probe succeeds. A failed read may be
- * due to its one object, so it only triggers a probe, and the bucket counts as down if that fails.
- * A <em>marker</em> object tells a bucket that has lost one file from one that is wrong or empty,
- * which must not fail every job.
+ * <p>After a failed write, further writes fail fast until a health probe succeeds. A failed read
+ * may affect just one object, so it only triggers a probe, and the bucket is considered down if
+ * that probe fails. A <em>marker</em> object distinguishes a bucket that has lost a single file
+ * from a wrong or empty bucket. Without the marker, a wrong bucket would make every file look lost
+ * and fail every job.
  */
 final class Bucket implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Bucket.class);
@@ -67,30 +68,37 @@ final class Bucket implements AutoCloseable {
   /** Changing this would make existing objects unreadable. */
   static final int PARTS_PER_OBJECT = 256;
 
-  /** A request takes tens of milliseconds, so a read fetches up to this many parts. */
+  /**
+   * Maximum number of parts per read. Reads fetch ahead, because each request takes tens of
+   * milliseconds.
+   */
   private static final int MAX_PARTS_PER_READ = 32;
 
-  /** On a slow link reads get shorter, so that each takes about this long and no reader starves. */
+  /**
+   * Target duration of a read. On a slow link, reads fetch fewer parts so that no reader starves.
+   */
   private static final Duration READ_TIME = Duration.ofSeconds(1);
 
   /**
-   * With the reads, these stay below the 50 connections of the SDK, whose lack would look like an
-   * outage.
+   * Maximum number of concurrent writes. Reads and writes together must stay below the SDK's 50
+   * connections, because an exhausted connection pool would look like an outage.
    */
-  private static final int WRITES_AT_ONCE = 24;
+  private static final int MAX_CONCURRENT_WRITES = 24;
 
-  /** A failed write that no probe explains is reported for this long at most. */
+  /**
+   * How long repeated write failures are reported as an outage, even if the health probes succeed.
+   */
   private static final Duration MAX_UNEXPLAINED = Duration.ofMinutes(3);
 
-  /** The time between two probes of a bucket that works. */
+  /** The probe interval while the bucket is healthy. */
   private static final Duration IDLE_PROBE_INTERVAL = Duration.ofSeconds(10);
 
   private static final int RANGE_NOT_SATISFIABLE = 416;
-  private static final int READS_AT_ONCE = 8;
+  private static final int MAX_CONCURRENT_READS = 8;
   private static final int STORED_PART_SIZE = Integer.BYTES + SqlBlobs.PART_SIZE;
   private static final Duration PROBE_INTERVAL = Duration.ofSeconds(2);
-  private static final Duration CALL_LIMIT = Duration.ofSeconds(20);
-  private static final Duration WRITE_LIMIT = Duration.ofMinutes(5);
+  private static final Duration CALL_TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration WRITE_TIMEOUT = Duration.ofMinutes(5);
   private static final String MARKER = "grapevine-store";
   private static final Pattern URL =
       Pattern.compile(
@@ -106,37 +114,47 @@ final class Bucket implements AutoCloseable {
       PeriodicTask.every(PROBE_INTERVAL, "store-bucket", this::probe);
   private final AtomicReference<Health> health = new AtomicReference<>(Health.UP);
 
-  private final Semaphore reads = new Semaphore(READS_AT_ONCE, true);
+  private final Semaphore reads = new Semaphore(MAX_CONCURRENT_READS, true);
 
-  private final Semaphore writes = new Semaphore(WRITES_AT_ONCE, true);
+  private final Semaphore writes = new Semaphore(MAX_CONCURRENT_WRITES, true);
   private final LongAdder failedWrites = new LongAdder();
 
-  /** A power of two, so that windows are aligned and none crosses the end of an object. */
+  /**
+   * The current read-ahead size. It is a power of two, so that windows are aligned and never cross
+   * an object boundary.
+   */
   private volatile int partsPerRead = 4;
 
   /**
-   * The last failed write of a file. A probe is tiny, and may pass although the bucket is nearly
-   * full. So this stays until a write succeeds, or a probe fails too.
+   * The most recent failed file write. A probe writes very little, and may succeed even though the
+   * bucket is nearly full. This field is therefore cleared only when a file write succeeds or a
+   * probe fails too.
    */
   private volatile @Nullable FailedWrite unexplained;
 
-  /** The error of a read that has failed since the last probe. */
+  /** The latest read error since the last probe, if any. */
   private final AtomicReference<@Nullable String> readError = new AtomicReference<>();
 
-  /** Only the thread of the probes uses this. */
+  /** The time of the last probe. Accessed only by the probe thread. */
   private long probedAt = System.nanoTime();
 
-  /** What was read ahead. Readers are never closed, so soft references free what one has left. */
+  /**
+   * The read-ahead cache. Readers are never closed, so soft references are used to free abandoned
+   * entries.
+   */
   private final Map<Window, List<SqlBlobs.Part>> windows = new ConcurrentReferenceHashMap<>();
 
   private enum Health {
     UP,
-    /** A bucket that is full can still be read and emptied. */
+    /** Writes fail, for example because the bucket is full, but reads and deletions still work. */
     REFUSES_WRITES,
     DOWN
   }
 
-  /** Only a repeated failure is reported, since a single one may lie between two probes. */
+  /**
+   * A failed write. Only repeated failures are reported, because a single one may come from a brief
+   * outage between two probes.
+   */
   private record FailedWrite(long atNanos, boolean isRepeated) {
     boolean isRecent() {
       return System.nanoTime() - atNanos < MAX_UNEXPLAINED.toNanos();
@@ -150,15 +168,15 @@ final class Bucket implements AutoCloseable {
   }
 
   /**
-   * @param hasFiles a function that tells whether the store has any files in a bucket
+   * @param hasFiles returns whether the store has any files in a bucket
    */
   Bucket(String url, String store, BooleanSupplier hasFiles) {
     Matcher parts = URL.matcher(url);
     if (!parts.matches()) {
       throw new StoreException(
           "grapevine.storage.bucket must look like s3://BUCKET/PREFIX or"
-              + " https://HOST/BUCKET/PREFIX, where the prefix is optional. Credentials do not"
-              + " belong in it.");
+              + " https://HOST/BUCKET/PREFIX, where the prefix is optional. Do not put credentials"
+              + " in the URL.");
     }
     this.url = url;
     this.name = parts.group("name");
@@ -171,13 +189,16 @@ final class Bucket implements AutoCloseable {
     }
   }
 
-  /** Many other servers know neither Amazon's chunked uploads nor its host names for buckets. */
+  /**
+   * Creates the S3 client. Many S3-compatible servers support neither chunked uploads nor
+   * virtual-hosted-style bucket addressing.
+   */
   private static S3Client client(@Nullable String endpoint) {
     S3ClientBuilder client =
         S3Client.builder()
             .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
             .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
-            .overrideConfiguration(it -> it.apiCallTimeout(CALL_LIMIT));
+            .overrideConfiguration(it -> it.apiCallTimeout(CALL_TIMEOUT));
     if (endpoint != null) {
       var regions =
           new AwsRegionProviderChain(
@@ -194,10 +215,10 @@ final class Bucket implements AutoCloseable {
   }
 
   /**
-   * Checks the bucket, and throws a {@link StoreException} if it is wrong.
+   * Checks the bucket, and throws a {@link StoreException} if it is misconfigured.
    *
-   * @param hasWorked whether the store has used this very bucket before, so that silence is an
-   *     outage
+   * @param hasWorked whether the store has used this bucket before, in which case an unreachable
+   *     bucket is treated as a temporary outage
    */
   void start(boolean hasWorked) {
     try {
@@ -210,23 +231,25 @@ final class Bucket implements AutoCloseable {
       if (!hasWorked || !isOutage) {
         throw unusable(failed);
       }
-      var _ = noteOutage(Health.DOWN, failed);
+      var _ = recordOutage(Health.DOWN, failed);
     }
     probes.start();
   }
 
   private StoreException unusable(SdkException failure) {
     return new StoreException(
-        "The bucket %s cannot be used. Check grapevine.storage.bucket, AWS_REGION, and that the credentials may list it, and get, put and delete its objects. The cause is: %s"
+        "The bucket %s cannot be used. Check grapevine.storage.bucket, AWS_REGION, and that the credentials have permission to list the bucket and to get, put and delete its objects. Cause: %s"
             .formatted(url, failure.getMessage()),
         failure);
   }
 
   /**
-   * Tries each right that the store needs. Only with the right to list is a missing object a 404.
+   * Tests each permission that the store needs. S3 returns 404 for a missing object only if the
+   * caller has the list permission.
    */
   private void check() {
-    // The read comes first, because SeaweedFS creates a misspelt bucket at the first write.
+    // Read before writing. If the bucket name is misspelt, a write would make SeaweedFS create that
+    // bucket.
     var _ = exists("absent");
     if (hasFiles.getAsBoolean()) {
       requireMarker();
@@ -238,7 +261,7 @@ final class Bucket implements AutoCloseable {
   private void requireMarker() {
     if (!exists(MARKER)) {
       throw SdkClientException.create(
-          "This store has files in a bucket, but this one lacks its object %s%s. Copy all objects with that prefix here. If they are lost, create that object, and their jobs will fail."
+          "This store has files in a bucket, but the configured bucket lacks the marker object %s%s. Copy all objects with that prefix into this bucket. If they are lost, create the marker object; the jobs that need the lost files will then fail."
               .formatted(prefix, MARKER));
     }
   }
@@ -258,13 +281,13 @@ final class Bucket implements AutoCloseable {
   }
 
   /**
-   * Whether all objects of a copy are there.
+   * Returns whether all objects of a copy exist.
    *
-   * @throws UncheckedIOException in an outage
+   * @throws UncheckedIOException if the bucket is unavailable
    */
   boolean has(Digest copy, long size) {
     try {
-      return reading(
+      return withReadPermit(
           () -> {
             boolean exists =
                 IntStream.range(0, Math.ceilDiv(SqlBlobs.partsOf(size), PARTS_PER_OBJECT))
@@ -279,8 +302,8 @@ final class Bucket implements AutoCloseable {
     }
   }
 
-  /** Makes a call when it is its turn. */
-  private <T> T reading(Supplier<T> call) throws IOException {
+  /** Runs a read within the concurrency limit. */
+  private <T> T withReadPermit(Supplier<T> call) throws IOException {
     requireReadable();
     reads.acquireUninterruptibly();
     try {
@@ -297,7 +320,10 @@ final class Bucket implements AutoCloseable {
     }
   }
 
-  /** It also tries a bucket that seems to work, so that an outage shows before a job meets it. */
+  /**
+   * Checks the bucket's health. A healthy bucket is probed too, so that an outage is detected
+   * before it affects a job.
+   */
   private void probe() {
     String failedRead = readError.getAndSet(null);
     if (failedRead != null) {
@@ -310,14 +336,14 @@ final class Bucket implements AutoCloseable {
         requireMarker();
 
       } catch (SdkException failed) {
-        var _ = noteOutage(Health.DOWN, failed);
+        var _ = recordOutage(Health.DOWN, failed);
       }
     } else if (!works()) {
       try {
         health.set(isMarkerReadable() ? Health.REFUSES_WRITES : Health.DOWN);
         check();
         health.set(Health.UP);
-        LOG.info("The bucket {} works again", url);
+        LOG.info("The bucket {} is available again", url);
       } catch (SdkException | DataAccessException stillDown) {
         unexplained = null;
         LOG.debug("The bucket {} is still down", url, stillDown);
@@ -339,8 +365,8 @@ final class Bucket implements AutoCloseable {
         ? Optional.empty()
         : Optional.of(
             new JobFiles.Outage(
-                "The bucket %s %s. Check its server, its room and the credentials. The log of this peer has the cause."
-                    .formatted(url, isReadable ? "takes no files" : "cannot be read"),
+                "The bucket %s %s. Check its server, its free space and the credentials. See this peer's log for the cause."
+                    .formatted(url, isReadable ? "rejects writes" : "cannot be read"),
                 isReadable,
                 works()));
   }
@@ -350,12 +376,12 @@ final class Bucket implements AutoCloseable {
     return last != null && last.isRepeated() && last.isRecent();
   }
 
-  /** The lock makes writes that fail together count as one. */
-  private synchronized IOException noteFailedWrite(Exception failure) {
+  /** Records a failed write. Synchronized so that concurrent failures count as one. */
+  private synchronized IOException recordFailedWrite(Exception failure) {
     if (works() && !Thread.currentThread().isInterrupted()) {
       unexplained = new FailedWrite(System.nanoTime(), unexplained != null);
     }
-    return noteOutage(Health.REFUSES_WRITES, failure);
+    return recordOutage(Health.REFUSES_WRITES, failure);
   }
 
   long failedWrites() {
@@ -371,7 +397,7 @@ final class Bucket implements AutoCloseable {
   }
 
   /**
-   * Writes the object that begins with a part. A retry reads the blob again, so nothing is
+   * Writes the object that starts at part {@code first}. A retry rereads the blob, so nothing is
    * buffered.
    */
   void write(Digest copy, Blob blob, int first) throws IOException {
@@ -397,7 +423,7 @@ final class Bucket implements AutoCloseable {
           it ->
               it.bucket(name)
                   .key(key(copy, first))
-                  .overrideConfiguration(call -> call.apiCallTimeout(WRITE_LIMIT)),
+                  .overrideConfiguration(call -> call.apiCallTimeout(WRITE_TIMEOUT)),
           RequestBody.fromContentProvider(object::stream, length, "application/octet-stream"));
       unexplained = null;
     } catch (SdkException | UncheckedIOException failed) {
@@ -406,13 +432,15 @@ final class Bucket implements AutoCloseable {
         throw own;
       }
       failedWrites.increment();
-      throw noteFailedWrite(failed);
+      throw recordFailedWrite(failed);
     } finally {
       writes.release();
     }
   }
 
-  /** The stored form of a blob from a position to the end of that part. */
+  /**
+   * Returns the stored bytes (checksum and data) from the given position to the end of its part.
+   */
   private static byte[] storedPart(Blob blob, long position) throws IOException {
     int place = (int) (position / STORED_PART_SIZE);
     byte[] part = SqlBlobs.part(blob, place);
@@ -428,9 +456,10 @@ final class Bucket implements AutoCloseable {
     return size + (long) Integer.BYTES * SqlBlobs.partsOf(size);
   }
 
-  /** Reads a part with its checksum. It is empty if its object is missing or too short. */
+  /** Reads a part with its checksum. The part is empty if its object is missing or too short. */
   SqlBlobs.Part read(Digest copy, long size, int place) throws IOException {
-    // Callers try the first byte before they begin, so a leftover window must not hide an outage.
+    // Callers check availability by reading the first byte, so a cached window must not hide an
+    // outage.
     requireReadable();
     for (int length = MAX_PARTS_PER_READ; length > 0; length /= 2) {
       Window window = Window.around(copy, place, length);
@@ -439,9 +468,9 @@ final class Bucket implements AutoCloseable {
         return partOf(window, parts, place);
       }
     }
-    return reading(
+    return withReadPermit(
         () -> {
-          // The window is as long as it can be without beginning before this part.
+          // Choose the largest aligned window that starts at this part.
           Window window = Window.around(copy, place, Integer.lowestOneBit(place | partsPerRead));
           long begin = System.nanoTime();
           List<SqlBlobs.Part> parts = fetch(window, size);
@@ -501,7 +530,7 @@ final class Bucket implements AutoCloseable {
     }
   }
 
-  /** Returns whether the objects of a copy are gone. */
+  /** Deletes the objects of a copy, and returns whether that succeeded. */
   boolean delete(Digest copy, long size) {
 
     try {
@@ -511,9 +540,12 @@ final class Bucket implements AutoCloseable {
       }
       return true;
     } catch (SdkException failed) {
-      LOG.warn("A file stays in the bucket {} for now: {}", url, failed.getMessage());
+      LOG.warn(
+          "A file could not be deleted from the bucket {}; will retry later: {}",
+          url,
+          failed.getMessage());
       if (!(failed instanceof S3Exception)) {
-        var _ = noteOutage(Health.DOWN, failed);
+        var _ = recordOutage(Health.DOWN, failed);
       }
       return false;
     }
@@ -526,28 +558,32 @@ final class Bucket implements AutoCloseable {
   void requireWorking() throws IOException {
     if (!works()) {
       failedWrites.increment();
-      throw unavailable("an earlier call has failed");
+      throw unavailable("an earlier request failed");
     }
   }
 
   private void requireReadable() throws IOException {
     if (!isReadable()) {
-      throw unavailable("a probe has failed");
+      throw unavailable("a health check failed");
     }
   }
 
-  /** Notes a failure, unless the caller was only interrupted. */
-  private IOException noteOutage(Health left, Exception failure) {
+  /** Records an outage, unless the call failed because the thread was interrupted. */
+  private IOException recordOutage(Health left, Exception failure) {
     if (!Thread.currentThread().isInterrupted()
         && health.getAndUpdate(old -> old == Health.DOWN ? old : left) == Health.UP) {
-      LOG.warn("Jobs with files wait, because the bucket {} fails: {}", url, failure.getMessage());
+      LOG.warn(
+          "The bucket {} is failing, so jobs with files are on hold: {}",
+          url,
+          failure.getMessage());
     }
     return failedCall(failure);
   }
 
   private static IOException failedCall(Exception failure) {
-    IOException outage = unavailable("a call has failed");
-    // As the cause, a reset connection would make Spring think that its own client has left.
+    IOException outage = unavailable("a request failed");
+    // Not set as the cause, because Spring would mistake a connection reset for a disconnect of its
+    // own HTTP client.
     outage.addSuppressed(failure);
     return outage;
   }

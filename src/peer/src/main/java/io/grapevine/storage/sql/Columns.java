@@ -10,14 +10,14 @@ import java.time.Instant;
 import java.util.UUID;
 import java.util.zip.CRC32C;
 
-/** Conversions between values and their columns. */
+/** Converts between Java values and their column representations. */
 public final class Columns {
   private static final int ID_BYTES = 16;
   private static final long NANOS = 1_000_000_000L;
 
   private Columns() {}
 
-  /** The bytes of the UUID, which sort like the ids. */
+  /** Returns the 16 bytes of the job's UUID, which sort in the same order as the ids. */
   public static byte[] id(JobId job) {
     return ByteBuffer.allocate(ID_BYTES)
         .putLong(job.value().getMostSignificantBits())
@@ -41,7 +41,9 @@ public final class Columns {
   public static PeerId peer(String text) {
     return PeerId.ofText(text)
         .orElseThrow(
-            () -> new StoreException("the store holds '" + text + "', which is not a peer id"));
+            () ->
+                new StoreException(
+                    "the store contains '" + text + "', which is not a valid peer id"));
   }
 
   public static PeerId peer(ResultSet row, String column) throws SQLException {
@@ -53,7 +55,7 @@ public final class Columns {
     return Instant.EPOCH.plusNanos(row.getLong(column));
   }
 
-  /** The CRC-32C of these arrays, one after the other. */
+  /** Returns the CRC-32C of the concatenated arrays. */
   public static long checksum(byte[]... arrays) {
     CRC32C crc = new CRC32C();
     for (byte[] array : arrays) {

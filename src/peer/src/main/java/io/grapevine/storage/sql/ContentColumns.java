@@ -11,9 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The four columns of a payload or result: its media type, a digest, the bytes of that digest, and
- * its whole size. A content with blobs is {@linkplain PackedContent packed}. Any other is stored as
- * it is, and its whole size is null.
+ * Reads and writes the four columns of a payload or result: media type, digest, stored bytes and
+ * total size. Content that has blobs is {@linkplain PackedContent packed}. Other content is stored
+ * unchanged, and its total size is null.
  */
 public final class ContentColumns {
   private static final Logger LOG = LoggerFactory.getLogger(ContentColumns.class);
@@ -21,8 +21,8 @@ public final class ContentColumns {
   private ContentColumns() {}
 
   /**
-   * Binds the parameters that are named like the columns of {@link #read}. All are null without a
-   * content.
+   * Binds the parameters that have the same names as the columns of {@link #read}. If {@code
+   * content} is null, all of them are set to null.
    */
   public static Sql bind(Sql statement, String prefix, @Nullable Content content) {
     if (content == null) {
@@ -41,10 +41,10 @@ public final class ContentColumns {
   }
 
   /**
-   * Reads a content, which may be {@linkplain Content#isDamaged damaged}.
+   * Reads a payload or result, which may be {@linkplain Content#isDamaged damaged}.
    *
-   * @param prefix the start of the columns' names. For example, "result" stands for {@code
-   *     result_type}, {@code result_digest}, {@code result} and {@code result_whole_size}
+   * @param prefix the column name prefix. For example, "result" selects {@code result_type}, {@code
+   *     result_digest}, {@code result} and {@code result_whole_size}
    */
   public static Content read(ResultSet row, String prefix, Blob.Source blobs) throws SQLException {
     String mediaType = row.getString(prefix + "_type");
@@ -56,14 +56,14 @@ public final class ContentColumns {
             : new PackedContent(stored.bytes().array()).unpack(mediaType, blobs);
       }
     } catch (IllegalArgumentException _) {
-      // A malformed column is damage too.
+      // A malformed column is treated as corruption too.
     }
     return damaged(prefix);
   }
 
-  /** Stands for a payload or result whose row is missing or damaged. */
+  /** Returns a placeholder for a payload or result whose row is missing or corrupt. */
   public static Content damaged(String what) {
-    LOG.error("A {} is damaged in the store. Check its disk.", what);
+    LOG.error("A {} is damaged in the store. Check the store's disk.", what);
     return new Content(
         Content.BINARY,
         Bytes.damaged("the " + what + " is damaged in the store"),

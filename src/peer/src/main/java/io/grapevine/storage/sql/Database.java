@@ -3,7 +3,7 @@ package io.grapevine.storage.sql;
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import io.grapevine.files.DiskGauge;
-import io.grapevine.files.DiskRoom;
+import io.grapevine.files.DiskSpace;
 import io.grapevine.files.FileFolder;
 import io.grapevine.files.TemporaryFolders;
 import io.grapevine.storage.sql.GroupWriter.ConnectionFactory;
@@ -30,25 +30,27 @@ import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.util.FileSystemUtils;
 
-/** An open database with up-to-date tables. One connection writes, and a few read. */
+/** An open, fully migrated database, with one connection for writes and a small pool for reads. */
 public final class Database implements AutoCloseable {
   /**
-   * The URL of a new temporary database, which is lost when it is closed. It is an SQLite file
-   * whose commits are not synced. SQLite's own in-memory databases have no write-ahead log, so
-   * their readers would either wait for the writer or see half of a transaction.
+   * The URL of a temporary database, which is deleted on close. It is an SQLite file whose commits
+   * skip fsync. SQLite's in-memory mode is not used because it has no write-ahead log, so readers
+   * would either block on the writer or see uncommitted data.
    */
   public static final String MEMORY = "memory";
 
-  /** The schema that has the tables on PostgreSQL, unless another one is set. */
+  /** The default PostgreSQL schema. */
   public static final String SCHEMA = "grapevine";
 
   private static final Logger LOG = LoggerFactory.getLogger(Database.class);
-  private static final Duration READER_WAIT = Duration.ofSeconds(5);
+  private static final Duration READER_TIMEOUT = Duration.ofSeconds(5);
 
-  /** With one connection for all reads, a read has to outwait the slowest other one. */
-  private static final Duration LONE_READER_WAIT = Duration.ofSeconds(15);
+  /**
+   * The connection timeout when all reads share one connection. It must outlast the slowest query.
+   */
+  private static final Duration SINGLE_READER_TIMEOUT = Duration.ofSeconds(15);
 
-  private static final Duration SCAN_LIMIT = Duration.ofMinutes(2);
+  private static final Duration SCAN_TIMEOUT = Duration.ofMinutes(2);
 
   private final SqlParser parser;
   private final Dialect dialect;
@@ -65,10 +67,10 @@ public final class Database implements AutoCloseable {
   private @Nullable Bucket bucket;
   private final DiskGauge gauge = new DiskGauge(this::measure);
 
-  /** Unlocks the SQLite file, or deletes a temporary one. */
+  /** When closed, unlocks the SQLite file, or deletes it if it is temporary. */
   private final AutoCloseable resource;
 
-  /** Unlocks the folder, or deletes a temporary one. */
+  /** When closed, unlocks the folder, or deletes it if it is temporary. */
   private AutoCloseable folderLease = () -> {};
 
   private Database(
@@ -113,7 +115,8 @@ public final class Database implements AutoCloseable {
   }
 
   /**
-   * Locks the wanted folder. If it is read-only or another process has it, a temporary one serves.
+   * Locks and returns the configured folder. Falls back to a temporary folder if the configured one
+   * is read-only or locked by another process.
    */
   private Path claimFolder(@Nullable Path wanted) {
     try {
@@ -122,7 +125,8 @@ public final class Database implements AutoCloseable {
         return wanted;
       }
     } catch (StoreException unusable) {
-      LOG.debug("The files of this peer go into a temporary folder", unusable);
+      LOG.debug(
+          "The configured folder cannot be locked; storing files in a temporary folder", unusable);
     }
     Path temporary = TemporaryFolders.newPath();
     folderLease = () -> FileSystemUtils.deleteRecursively(temporary);
@@ -130,9 +134,9 @@ public final class Database implements AutoCloseable {
   }
 
   /**
-   * Opens a database; creates it if it is a file that does not exist.
+   * Opens a database, creating the SQLite file if it does not exist.
    *
-   * @throws StoreException if that fails; says what to do
+   * @throws StoreException on failure, with a message that suggests a fix
    */
   public static Database open(DatabaseConfig config) {
     return open(config, UnaryOperator.identity());
@@ -141,7 +145,7 @@ public final class Database implements AutoCloseable {
   /**
    * Opens a database.
    *
-   * @param wrapper a function that wraps the connections of the writer, for tests
+   * @param wrapper wraps the writer's connections, for tests
    */
   public static Database open(DatabaseConfig config, UnaryOperator<ConnectionFactory> wrapper) {
     if ((config.url().equals(MEMORY) || config.url().startsWith(SqliteFile.URL)) && !hasSqlite()) {
@@ -160,11 +164,11 @@ public final class Database implements AutoCloseable {
       PGSimpleDataSource source = Postgres.source(config);
       String name = Postgres.name(source);
       String schema = Postgres.schema(config);
-      boolean isPooled = Postgres.examine(source, name, schema);
+      boolean isPooled = Postgres.checkAndDetectPooler(source, name, schema);
       if (isPooled) {
         LOG.info(
-            "The store {} is behind a pooler, so this peer polls it, and prepares no statements"
-                + " there",
+            "The store {} is behind a connection pooler, so this peer polls for changes and"
+                + " disables server-side prepared statements",
             name);
         source.setPrepareThreshold(0);
       }
@@ -175,14 +179,15 @@ public final class Database implements AutoCloseable {
       return new Database(parser, name, writing, tables, config, isPooled, () -> {});
     }
     throw new StoreException(
-        "grapevine.storage.url begins with jdbc:sqlite: or jdbc:postgresql:, or is 'memory'");
+        "grapevine.storage.url must start with jdbc:sqlite: or jdbc:postgresql:, or be 'memory'");
   }
 
   /**
-   * Opens a PostgreSQL database through the pool of an application. The store keeps two of its
-   * connections, one to write and one to read and listen, so it never waits for the application.
+   * Opens a PostgreSQL database using the application's connection pool. The store holds two
+   * connections permanently, one for writes and one for reads and notifications, so it never
+   * competes with the application for a connection.
    *
-   * @throws StoreException if that fails; says what to do
+   * @throws StoreException on failure, with a message that suggests a fix
    */
   public static Database open(DataSource pool, DatabaseConfig config) {
     String name = config.url().replaceFirst(".*//", "");
@@ -193,20 +198,20 @@ public final class Database implements AutoCloseable {
             null,
             Objects.requireNonNullElse(config.schema(), SCHEMA),
             1,
-            config.patience(),
+            config.retryTimeout(),
             config.maxQueue(),
             config.maxQueueBytes(),
             config.folder());
     SqlParser parser = new SqlParser(Dialect.POSTGRESQL, Postgres.schema(own));
     DataSource tables = Postgres.keepingLoginTimeout(Postgres.borrowing(pool));
-    boolean isPooled = Postgres.examine(tables, name, parser.schema());
+    boolean isPooled = Postgres.checkAndDetectPooler(tables, name, parser.schema());
     Postgres.migrate(tables, parser, name, Migrations.CORE, Database.class.getClassLoader());
     return new Database(parser, name, tables::getConnection, tables, own, isPooled, () -> {});
   }
 
   /**
-   * The SQL that prepares an empty PostgreSQL schema, so that a peer needs no right to create
-   * tables.
+   * Returns the SQL script that initializes an empty PostgreSQL schema, for deployments in which
+   * peers lack the privilege to create tables.
    */
   public static String schemaScript(String schema, List<String> modules) {
     String checked = Postgres.schema(DatabaseConfig.of(Postgres.URL).inSchema(schema));
@@ -214,7 +219,10 @@ public final class Database implements AutoCloseable {
         .script(modules, Database.class.getClassLoader());
   }
 
-  /** Whether the driver is there, which an application on PostgreSQL may exclude. */
+  /**
+   * Returns whether the SQLite driver is on the class path. Applications that use PostgreSQL may
+   * exclude it.
+   */
   public static boolean hasSqlite() {
     return Database.class.getResource("/org/sqlite/JDBC.class") != null;
   }
@@ -231,7 +239,7 @@ public final class Database implements AutoCloseable {
     } catch (IOException failed) {
       throw new StoreException(
           ("The temporary store cannot be created: %s Make the directory for temporary files"
-                  + " writable, or name another one with -Djava.io.tmpdir.")
+                  + " writable, or choose another one with -Djava.io.tmpdir.")
               .formatted(StoreException.reason(failed)),
           failed);
     }
@@ -286,8 +294,8 @@ public final class Database implements AutoCloseable {
     readers.setMaximumPoolSize(config.readers());
     readers.setMinimumIdle(1);
     readers.setConnectionTimeout(
-        (config.readers() == 1 ? LONE_READER_WAIT : READER_WAIT).toMillis());
-    // A connection that is given up may be hard to get back from an application's pool.
+        (config.readers() == 1 ? SINGLE_READER_TIMEOUT : READER_TIMEOUT).toMillis());
+    // Never retire connections, because the application's pool may have no replacement available.
     readers.setMaxLifetime(0);
     if (dialect == Dialect.SQLITE) {
       readers.setConnectionInitSql("PRAGMA query_only = ON");
@@ -296,10 +304,10 @@ public final class Database implements AutoCloseable {
   }
 
   /**
-   * Brings the tables of a module up to date, with the scripts in {@code
-   * io/grapevine/<module>/migration} that the thread's class loader finds.
+   * Migrates a module's tables, using the scripts in {@code io/grapevine/<module>/migration} that
+   * the context class loader finds.
    *
-   * @throws StoreException if that fails; says what to do
+   * @throws StoreException on failure, with a message that suggests a fix
    */
   public void migrate(String module) {
     ClassLoader loader = Thread.currentThread().getContextClassLoader();
@@ -317,12 +325,13 @@ public final class Database implements AutoCloseable {
   }
 
   /**
-   * Keeps new files in an S3-compatible bucket. To be called once, before {@link #blobs}.
+   * Configures an S3-compatible bucket for new files. Must be called once, before {@link #blobs}.
    *
    * @param url the URL of the bucket, or null to check only that the store has no files in a bucket
    * @param store the id of this store, which is the prefix of its objects
-   * @param hasWorked whether the store has used this URL before; then an outage is no failure
-   * @throws StoreException if the bucket is wrong; says what to do
+   * @param hasWorked whether the store has used this URL before; if so, an outage does not prevent
+   *     startup
+   * @throws StoreException if the bucket is misconfigured
    */
   public void useBucket(@Nullable String url, String store, boolean hasWorked) {
     if (url == null) {
@@ -332,7 +341,8 @@ public final class Database implements AutoCloseable {
       }
     } else if (!isDurable()) {
       throw new StoreException(
-          "A temporary store would leave its files behind. Remove grapevine.storage.bucket.");
+          "A temporary store cannot use a bucket, because its files would never be deleted. Remove"
+              + " grapevine.storage.bucket.");
     } else if (Database.class.getResource("/software/amazon/awssdk/services/s3/S3Client.class")
         == null) {
       throw new StoreException(
@@ -363,18 +373,21 @@ public final class Database implements AutoCloseable {
     return dialect == Dialect.SQLITE && isDurable();
   }
 
-  /** The room on the disk of a durable SQLite file. It may wait for a moment. */
-  public DiskRoom room() {
-    return isDurableFile() ? gauge.current() : DiskRoom.UNKNOWN;
+  /** Returns the space on the disk that holds a durable SQLite file. May block briefly. */
+  public DiskSpace diskSpace() {
+    return isDurableFile() ? gauge.current() : DiskSpace.UNKNOWN;
   }
 
-  /** Like {@link #room}, but never waits, and so may be out of date after an idle time. */
-  public DiskRoom latestRoom() {
-    return isDurableFile() ? gauge.latest() : DiskRoom.UNKNOWN;
+  /** Like {@link #diskSpace}, but never blocks, so the value may be stale after an idle period. */
+  public DiskSpace latestDiskSpace() {
+    return isDurableFile() ? gauge.latest() : DiskSpace.UNKNOWN;
   }
 
-  /** SQLite reuses its free pages, so they count as free. Its write-ahead log does not. */
-  private DiskRoom measure() {
+  /**
+   * Measures the disk space. Free pages in the database file count as free space, because SQLite
+   * reuses them. The write-ahead log counts as used space.
+   */
+  private DiskSpace measure() {
     long used =
         reads
             .sql(
@@ -382,27 +395,30 @@ public final class Database implements AutoCloseable {
                     + " pragma_freelist_count, pragma_page_size")
             .query((row, _) -> row.getLong(1))
             .single();
-    DiskRoom disk = DiskRoom.of(Path.of(name));
-    return new DiskRoom(disk.free() + new File(name).length() - used, disk.total());
+    DiskSpace disk = DiskSpace.of(Path.of(name));
+    return new DiskSpace(disk.free() + new File(name).length() - used, disk.total());
   }
 
-  /** The one clock of all peers on this database, which is that of its server if it has one. */
+  /**
+   * Returns the clock shared by all peers on this database: the server's clock on PostgreSQL, and
+   * the system clock on SQLite.
+   */
   public InstantSource clock() {
     return clock;
   }
 
-  /** All changes go through the writer. */
+  /** Returns the writer, which performs all changes to the database. */
   public GroupWriter writer() {
     return writer;
   }
 
   /**
-   * Carries out a write in a transaction of the caller, on a connection to this PostgreSQL
-   * database. The caller commits it.
+   * Executes a write in the caller's transaction, which must be on this PostgreSQL database. The
+   * caller is responsible for committing.
    */
   public void writeWith(Connection transaction, Write write) throws SQLException {
     if (dialect == Dialect.SQLITE) {
-      throw new IllegalStateException("only the store's own thread writes to SQLite");
+      throw new IllegalStateException("only the store's writer thread may write to SQLite");
     }
     WriteBatch batch = new WriteBatch(transaction, parser);
     try {
@@ -413,17 +429,19 @@ public final class Database implements AutoCloseable {
     }
   }
 
-  /** Parses a short statement in the notation of {@link SqlParser}, or finds it parsed already. */
+  /**
+   * Parses a short statement in the notation of {@link SqlParser}. Parsed statements are cached.
+   */
   public Sql sql(String source) {
     return parser.parse(source);
   }
 
-  /** Reads a file of statements that lies beside a class. */
+  /** Loads named statements from a resource file in the package of the given class. */
   public Statements statements(Class<?> owner, String file) {
     return new Statements(owner, file, parser);
   }
 
-  /** Returns a query of committed data, which runs when the caller asks for its rows. */
+  /** Returns a lazy query of committed data, which runs when the caller fetches its rows. */
   public <T> JdbcClient.MappedQuerySpec<T> query(Sql sql, RowMapper<T> mapper) {
     return reads.sql(sql.text()).params(sql.values()).query(mapper);
   }
@@ -433,14 +451,17 @@ public final class Database implements AutoCloseable {
     reads.sql(sql.text()).params(sql.values()).query(reader);
   }
 
-  /** Hints to and from the other processes that use this database. */
+  /**
+   * Returns the channel for exchanging notifications with other processes that use this database.
+   */
   public Notifications notifications() {
     return notifications;
   }
 
   /**
-   * Runs a query with subqueries for each row of a table, and without PostgreSQL's JIT. The planner
-   * overestimates such a query, and would compile it for most of a second at each run.
+   * Runs a query that has per-row subqueries, with PostgreSQL's JIT disabled. The planner
+   * overestimates the cost of such queries, and would spend almost a second compiling them on every
+   * run.
    */
   public <T> List<T> scan(Sql sql, RowMapper<T> mapper) {
     if (dialect == Dialect.SQLITE) {
@@ -449,7 +470,7 @@ public final class Database implements AutoCloseable {
     try (Connection connection = pool.getConnection()) {
       // The pool rolls this transaction back, and undoes the settings.
       connection.setAutoCommit(false);
-      connection.setNetworkTimeout(Runnable::run, (int) SCAN_LIMIT.toMillis());
+      connection.setNetworkTimeout(Runnable::run, (int) SCAN_TIMEOUT.toMillis());
       JdbcClient transaction = JdbcClient.create(new SingleConnectionDataSource(connection, true));
       transaction.sql("SET LOCAL jit = off").update();
       return transaction.sql(sql.text()).params(sql.values()).query(mapper).list();
@@ -458,17 +479,17 @@ public final class Database implements AutoCloseable {
     }
   }
 
-  /** The folder of the peer that uses this database. */
+  /** Returns this peer's local folder for files. */
   public FileFolder folder() {
     return folder;
   }
 
-  /** The bytes of the stored files. */
+  /** Returns the storage for file contents. */
   public BlobStore blobs() {
     return blobs;
   }
 
-  /** Completes the writes that wait, up to a time limit, and closes the connections. */
+  /** Flushes pending writes, subject to a timeout, and closes the connections. */
   @Override
   public void close() {
     if (clock instanceof ServerClock server) {

@@ -5,19 +5,19 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Address and limits of a database.
+ * Connection settings and limits of a database.
  *
  * @param url {@code jdbc:sqlite:} and the path of a file, or {@code jdbc:postgresql://host/name}
- * @param user the user name, or null for a file or a server that asks for none
- * @param password the password, or null for a file or a server that asks for none
- * @param schema the schema that has the tables on PostgreSQL; null for the URL's {@code
- *     currentSchema}, or else {@value Database#SCHEMA}
+ * @param user the user name, or null for SQLite or if the server requires none
+ * @param password the password, or null for SQLite or if the server requires none
+ * @param schema the PostgreSQL schema for the tables; null for the URL's {@code currentSchema}, or
+ *     else {@value Database#SCHEMA}
  * @param readers the number of connections for reading, at least 1
- * @param patience how long a group of writes is retried when the connection breaks
- * @param maxQueue the maximum number of writes that wait
- * @param maxQueueBytes the maximum number of bytes of all writes that wait, approximately
- * @param folder the folder for the peer's files, unless an SQLite file has them beside it; null for
- *     a temporary one
+ * @param retryTimeout how long a group of writes is retried when the connection breaks
+ * @param maxQueue the maximum number of queued writes
+ * @param maxQueueBytes the approximate maximum total size of the queued writes
+ * @param folder the folder for the peer's files, or null for a temporary folder. Ignored for a
+ *     durable SQLite database, whose files are stored next to it
  */
 public record DatabaseConfig(
     String url,
@@ -25,7 +25,7 @@ public record DatabaseConfig(
     @Nullable String password,
     @Nullable String schema,
     int readers,
-    Duration patience,
+    Duration retryTimeout,
     int maxQueue,
     long maxQueueBytes,
     @Nullable Path folder) {
@@ -43,23 +43,23 @@ public record DatabaseConfig(
         url, user, password, null, 4, Duration.ofSeconds(3), 32_768, 128L << 20, null);
   }
 
-  /** Returns a copy with another schema. */
+  /** Returns a copy with the given schema. */
   public DatabaseConfig inSchema(@Nullable String name) {
     return new DatabaseConfig(
-        url, user, password, name, readers, patience, maxQueue, maxQueueBytes, folder);
+        url, user, password, name, readers, retryTimeout, maxQueue, maxQueueBytes, folder);
   }
 
-  /** Returns a copy with another folder. */
+  /** Returns a copy with the given folder. */
   public DatabaseConfig withFolder(@Nullable Path other) {
     return new DatabaseConfig(
-        url, user, password, schema, readers, patience, maxQueue, maxQueueBytes, other);
+        url, user, password, schema, readers, retryTimeout, maxQueue, maxQueueBytes, other);
   }
 
   boolean isDurable() {
     return !url.equals(Database.MEMORY);
   }
 
-  /** Leaves out the password, and the URL, which may have one. */
+  /** Omits the password, and also the URL, which may contain a password. */
   @Override
   public String toString() {
     return "a store with the user " + user;

@@ -8,9 +8,9 @@ import java.util.Map;
 import java.util.StringJoiner;
 import org.sqlite.SQLiteErrorCode;
 
-/** The differences between the two databases. */
+/** Encapsulates the differences between SQLite and PostgreSQL. */
 public enum Dialect {
-  /** One file that belongs to this process. */
+  /** A single database file, used exclusively by this process. */
   SQLITE {
     @Override
     FailureKind classify(SQLException failure) {
@@ -40,7 +40,7 @@ public enum Dialect {
       }
       // These SQLSTATEs mean: connection error, failed authorization, unknown database, lack of
       // resources, shutdown by an operator, system error, read-only transaction, and a session that
-      // was ended because this process stood still within a transaction.
+      // was terminated because this process stalled inside a transaction.
       return state.matches("(08|28|3D|53|57P|58).*|25006|" + IDLE_SESSION)
           ? FailureKind.UNAVAILABLE
           : FailureKind.REFUSED;
@@ -53,24 +53,24 @@ public enum Dialect {
   /** The SQLSTATE with which PostgreSQL ends a session that was idle within a transaction. */
   static final String IDLE_SESSION = "25P03";
 
-  /** What a failure means for the write. */
+  /** The category of a failure, which determines how the writer reacts. */
   enum FailureKind {
-    /** There is no room left. */
+    /** The disk is full. */
     FULL,
-    /** Another try may succeed at once. */
+    /** An immediate retry may succeed. */
     TRANSIENT,
-    /** Another transaction has locked a row for long. Writes of other rows can succeed. */
+    /** The wait for a row lock timed out. Writes to other rows can still succeed. */
     ROW_LOCKED,
 
     /** The database is unreachable or broken; another connection may help. */
     UNAVAILABLE,
-    /** The database does not accept the statement. */
+    /** The database rejected the statement. */
     REFUSED
   }
 
   abstract FailureKind classify(SQLException failure);
 
-  /** What clients are told of a failure. */
+  /** Maps a failure to the fault that is reported to clients. */
   StoreFault forClients(SQLException failure) {
     return switch (classify(failure)) {
       case FULL -> StoreFault.FULL;
@@ -92,14 +92,14 @@ public enum Dialect {
           "the store %s is full: %s Free some space on %s disk."
               .formatted(database, reason, isFile ? "its" : "the server's");
       case UNAVAILABLE ->
-          "the store %s cannot be reached or cannot work: %s %s"
+          "the store %s is unreachable or failing: %s %s"
               .formatted(
                   database,
                   reason,
                   isFile
-                      ? "Check its disk, and whether this process may write there."
-                      : "Check that the server runs, answers and can be reached from here, and its"
-                          + " log.");
+                      ? "Check its disk, and that this process has write permission."
+                      : "Check that the server is running and reachable from this machine, and"
+                          + " check its log.");
       case TRANSIENT, ROW_LOCKED ->
           "the store %s is locked by another process: %s".formatted(database, reason);
       case REFUSED -> "the store %s refused a write: %s".formatted(database, reason);
@@ -116,7 +116,7 @@ public enum Dialect {
             "WITHOUT ROWID",
             "wideRows",
             "",
-            // One process writes the file, and its ids are in order already.
+            // Only one process writes to the file, so job ids are already in insertion order.
             "sequence",
             "INTEGER NOT NULL DEFAULT 0",
             "skipLocked",
@@ -134,10 +134,12 @@ public enum Dialect {
             "BYTEA",
             "clustered",
             "",
-            // A row of a few kilobytes stays in one piece, and is not compressed at each write.
+            // Keep rows of a few kilobytes inline, so that TOAST does not compress them on every
+            // write.
             "wideRows",
 
-            // Each job leaves dead rows, so vacuum must not wait for a fifth of a large table.
+            // Every job leaves dead tuples, so autovacuum must run well before its default
+            // threshold of 20%.
             "WITH (toast_tuple_target = 8160, autovacuum_vacuum_scale_factor = 0.02,"
                 + " autovacuum_vacuum_cost_limit = 2000)",
             "sequence",
@@ -155,9 +157,9 @@ public enum Dialect {
   }
 
   /**
-   * A table named {@code given} with the rows that were added to a statement in a {@link
-   * WriteBatch}. PostgreSQL gets them as one array for each column, and runs the statement once.
-   * SQLite, where a statement costs little, runs it for each row. The statement must have no other
+   * Returns a table expression named {@code given}, which contains the rows added to a statement in
+   * a {@link WriteBatch}. PostgreSQL receives one array per column and runs the statement once. On
+   * SQLite, where statements are cheap, it runs once per row. The statement must have no other
    * parameters.
    *
    * @param columns the column names with their PostgreSQL types, such as {@code id bytea, size
@@ -173,8 +175,8 @@ public enum Dialect {
   }
 
   /**
-   * A query that runs for each of the {@link #rows}, and names their values as {@code given.id}.
-   * Unlike a join, it can have a LIMIT for each row.
+   * Returns a query that runs once for each of the {@link #rows}, and refers to their columns as in
+   * {@code given.id}. Unlike a join, it can apply a LIMIT per row.
    */
   String forEach(String columns, String query) {
     if (this == POSTGRESQL) {
@@ -184,36 +186,42 @@ public enum Dialect {
   }
 
   /**
-   * Compares a key with a column of another table. With a plain {@code =}, PostgreSQL may plan to
-   * read the key's whole index while its table is small, and keep that plan when it has grown.
+   * Returns an equality condition between a key and a column of another table. With a plain {@code
+   * =}, PostgreSQL may choose a full index scan while the table is small, and keep that plan after
+   * the table has grown.
    */
   String equalTo(String column) {
     return this == SQLITE ? "= " + column : "= ANY (ARRAY[" + column + "])";
   }
 
   /**
-   * Compares a key with the rows of a query, and avoids a join for the same reason as {@link
+   * Returns an IN condition for a subquery. It avoids a join for the same reason as {@link
    * #equalTo}.
    */
   String in(String query) {
     return this == SQLITE ? "IN (" + query + ")" : "= ANY (ARRAY(" + query + "))";
   }
 
-  /** Compares a key with a list of job ids or digests, which is one parameter. */
+  /**
+   * Returns an IN condition for a list of job ids or digests that is bound as a single parameter.
+   */
   String anyOf(String parameter) {
     return this == SQLITE
         ? "IN (SELECT unhex(value) FROM json_each(" + parameter + "))"
         : "= ANY (CAST(" + parameter + " AS BYTEA[]))";
   }
 
-  /** Such a list as a table named {@code given}, whose column is {@code job}. */
+  /**
+   * Returns a table expression named {@code given} for a list parameter of job ids or digests. Its
+   * only column is {@code job}.
+   */
   String idTable(String parameter) {
     return this == SQLITE
         ? "(SELECT unhex(value) AS job FROM json_each(" + parameter + ")) AS given"
         : "(SELECT unnest(CAST(" + parameter + " AS BYTEA[])) AS job) AS given";
   }
 
-  /** The value for the parameter of {@link #anyOf} or {@link #idTable}. */
+  /** Encodes keys as the list parameter of {@link #anyOf} or {@link #idTable}. */
   String listOf(List<byte[]> keys) {
     StringJoiner list =
         this == SQLITE ? new StringJoiner(",", "[", "]") : new StringJoiner(",", "{", "}");

@@ -1,6 +1,6 @@
 package io.grapevine.storage.sql;
 
-import io.grapevine.files.DiskRoom;
+import io.grapevine.files.DiskSpace;
 import io.grapevine.files.FileFolder;
 import io.grapevine.job.JobId;
 import io.grapevine.job.data.Blob;
@@ -22,19 +22,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The blobs of an SQLite store, which are those in the peer's folder. The store's only writer both
- * checks that a blob is there and deletes it, so a row never names one that is gone.
+ * Stores the blobs of an SQLite store in the peer's folder. Existence checks and deletions both run
+ * on the store's single writer thread, so a row never references a deleted blob.
  */
 final class FolderBlobs implements BlobStore {
-  /** While a file of this name is in the folder, a backup runs, and nothing is deleted. */
+  /**
+   * The name of the marker file that indicates a running backup. No blobs are deleted while it
+   * exists.
+   */
   static final String BACKUP_MARK = "backup";
 
-  /** An older mark was left by a backup that was killed. */
+  /**
+   * The age after which a backup marker is ignored, on the assumption that the backup was killed.
+   */
   private static final Duration MAX_BACKUP_TIME = Duration.ofDays(1);
 
   private static final Logger LOG = LoggerFactory.getLogger(FolderBlobs.class);
 
-  /** A file that has been copied to the bucket is not needed here either. */
+  /** Selects the local files that are unreferenced, or that have been copied to the bucket. */
   private static final String UNUSED =
       """
       SELECT value FROM json_each(:digests)
@@ -46,7 +51,7 @@ final class FolderBlobs implements BlobStore {
   private final FileFolder folder;
   private final FileFolder.Scope reader;
 
-  /** The sizes of the blobs that were found unused, and are not deleted yet. */
+  /** The sizes of the unused blobs that are awaiting deletion. */
   private final Map<Digest, Long> unused = new LinkedHashMap<>();
 
   private volatile long unusedBytes;
@@ -55,7 +60,7 @@ final class FolderBlobs implements BlobStore {
   FolderBlobs(Database database) {
     this.database = database;
     this.folder = database.folder();
-    this.reader = folder.open(DiskRoom::forFiles);
+    this.reader = folder.open(DiskSpace::forFiles);
   }
 
   @Override
@@ -82,7 +87,7 @@ final class FolderBlobs implements BlobStore {
 
   @Override
   public void insert(WriteBatch batch, JobId job, Blob blob) throws IOException {
-    // This runs on the writer, and so cannot wait for an eviction.
+    // This runs on the writer thread, so it cannot wait for an eviction to free disk space.
     folder.of(job).addDurably(Stream.of(blob));
   }
 
@@ -102,9 +107,9 @@ final class FolderBlobs implements BlobStore {
   }
 
   /**
-   * Returns false if a backup forbids all deletions.
+   * Deletes unused blobs. Returns false, without deleting any, if a backup is running.
    *
-   * @param isMoreUnused whether the caller has something to delete too
+   * @param isMoreUnused whether the caller also has blobs to delete
    */
   synchronized boolean deleteUnlessBackupRuns(BooleanSupplier mayContinue, boolean isMoreUnused) {
     boolean isBackupRunning = isBackupRunning();
@@ -129,8 +134,8 @@ final class FolderBlobs implements BlobStore {
     boolean isBlocked = isBackupRunning && (isMoreUnused || unusedBytes > 0);
     if (isBlocked && !isBlockedByBackup) {
       LOG.warn(
-          "Unused files are not deleted while {} marks a backup. If none is running, delete that"
-              + " file.",
+          "Unused files are not deleted while the backup marker {} exists. If no backup is running,"
+              + " delete that file.",
           folder.root().resolve(BACKUP_MARK));
     }
     isBlockedByBackup = isBlocked;
@@ -151,7 +156,9 @@ final class FolderBlobs implements BlobStore {
     return new Digest(row.getString("value"));
   }
 
-  /** Returns false if a backup has come between. */
+  /**
+   * Deletes a blob if it is still unused. Returns false if a backup has started in the meantime.
+   */
   private boolean deleteIfUnused(Digest digest) {
     Write deletion =
         batch -> {
@@ -160,18 +167,18 @@ final class FolderBlobs implements BlobStore {
             folder.deleteUnlessPinned(digest);
           }
         };
-    // Freeing gigabytes takes a while. That happens when the file is closed, and so not on the
-    // writer.
+    // Freeing a large file's blocks is slow. Holding the file open defers that work until it is
+    // closed here, off the writer thread.
     try (var _ = FileChannel.open(folder.root().resolve(digest.hex()))) {
       database.writer().submit(batch -> batch.afterRows(deletion)).join();
     } catch (IOException _) {
-      // It is gone already, or the next full listing finds it again.
+      // The file is already deleted, or the next full directory scan will find it again.
     }
     return !isBackupRunning();
   }
 
   private boolean isBackupRunning() {
-    long begunAt = folder.root().resolve(BACKUP_MARK).toFile().lastModified();
-    return System.currentTimeMillis() - begunAt < MAX_BACKUP_TIME.toMillis();
+    long startedAt = folder.root().resolve(BACKUP_MARK).toFile().lastModified();
+    return System.currentTimeMillis() - startedAt < MAX_BACKUP_TIME.toMillis();
   }
 }

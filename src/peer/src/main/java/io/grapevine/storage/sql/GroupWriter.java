@@ -20,37 +20,38 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The only writer of the database, which makes writes durable by group commit.
+ * The database's single writer, which makes writes durable by group commit.
  *
  * <p>A commit costs an fsync, and an fsync costs about the same for one row as for hundreds. So one
  * thread with one connection takes all writes that are waiting, runs them in one transaction, and
  * completes their futures after the commit. The writes that arrive meanwhile form the next group.
  * For example, if 100 jobs are submitted within one fsync, the first is committed alone and the
- * other 99 together: two fsyncs and not 100. A single write on an idle store waits for nothing.
- * Under load the writer lingers for a millisecond so that groups grow, and a write with a
- * {@linkplain #submit(Write, long, Duration) delay} waits that long for other writes to share its
- * commit.
+ * other 99 together: two fsyncs instead of 100. A single write on an idle store is committed
+ * immediately. Under load the writer lingers for a millisecond so that groups grow, and a write
+ * with a {@linkplain #submit(Write, long, Duration) delay} waits that long for other writes to
+ * share its commit.
  *
- * <p>Sharing a transaction must not mean sharing its failures. There are two kinds:
+ * <p>Failures are handled according to their cause:
  *
  * <ul>
- *   <li>One write is at fault, say because its idempotency key is taken. The group is rolled back
- *       and each write is repeated in a transaction of its own, so only that one fails.
+ *   <li>One write is at fault, for example because its idempotency key is already in use. The group
+ *       is rolled back and each write is repeated in a transaction of its own, so only that one
+ *       fails.
  *   <li>The database is at fault. If the connection breaks during a commit, the group may or may
  *       not have been committed. It is repeated on a new connection, with exponential backoff,
- *       until the configured patience runs out. After that, each group gets one try until one
- *       succeeds, so callers learn of an outage at once.
+ *       until the retry timeout expires. From then on, each group is tried only once until a commit
+ *       succeeds, so callers fail fast during an outage.
  * </ul>
  *
  * <p>In both cases a {@link Write} runs more than once, so it must be idempotent, or be guarded by
  * {@link Write#once}.
  *
- * <p>The queue is bounded, and a write that does not fit fails at once. {@linkplain #submitNew New
- * jobs} may fill only half of it, so an overloaded store refuses submissions while it can still
- * record the outcomes of running jobs. Those bounds protect the heap. Long before they are reached,
- * a slow store is {@linkplain #isBehind behind}, and the peer admits no jobs. Futures are completed
- * on the writer's thread in the order of submission, so their callbacks must return quickly. Safe
- * for use by many threads.
+ * <p>The queue is bounded, and a write fails immediately if it is full. {@linkplain #submitNew New
+ * jobs} may fill only half of it, so an overloaded store rejects submissions while it can still
+ * record the outcomes of running jobs. These bounds only protect the heap: long before they are
+ * reached, a slow store {@linkplain #isBehind reports that it is behind}, and the peer stops
+ * admitting jobs. Futures are completed on the writer thread in submission order, so their
+ * callbacks must return quickly. Thread-safe.
  */
 public final class GroupWriter implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(GroupWriter.class);
@@ -58,16 +59,18 @@ public final class GroupWriter implements AutoCloseable {
   /** The commit delay for a write that no caller is waiting for. */
   public static final Duration LAZY = Duration.ofMillis(5);
 
-  private static final Duration CLOSE_LIMIT = Duration.ofSeconds(10);
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
 
-  /** A group that takes longer makes the store unhealthy. It still waits for its commit. */
+  /**
+   * The commit duration above which the store is reported as unhealthy. The commit is not aborted.
+   */
   private static final Duration SLOW_COMMIT = Duration.ofSeconds(5);
 
   /**
-   * After a row was locked for seconds, locks are awaited only briefly for this time, so that each
-   * new try of that row does not hold up all other writes again.
+   * How long the writer uses a short lock timeout after a wait for a row lock timed out. This keeps
+   * retries on that row from blocking all other writes again.
    */
-  private static final Duration IMPATIENCE = Duration.ofMinutes(1);
+  private static final Duration SHORT_LOCK_TIMEOUT_PERIOD = Duration.ofMinutes(1);
 
   private static final long FIRST_BACKOFF_MILLIS = 20;
   private static final long LONGEST_BACKOFF_MILLIS = 500;
@@ -75,7 +78,10 @@ public final class GroupWriter implements AutoCloseable {
   /** The estimated heap size of a queued write, in addition to its data. */
   private static final int OVERHEAD_BYTES = 512;
 
-  /** Part of the queue that new work may fill; the rest is for running work. */
+  /**
+   * The fraction of the queue that new jobs may fill. The rest is reserved for the writes of jobs
+   * already accepted.
+   */
   private static final double SHARE_OF_NEW_WORK = 0.5;
 
   private final SqlParser parser;
@@ -83,7 +89,7 @@ public final class GroupWriter implements AutoCloseable {
   private final String database;
   private final ConnectionFactory connections;
   private final Maintenance maintenance;
-  private final Duration patience;
+  private final Duration retryTimeout;
   private final WriteQueue queue;
   private final Thread thread;
   private final List<Runnable> reconnectListeners = new CopyOnWriteArrayList<>();
@@ -93,32 +99,33 @@ public final class GroupWriter implements AutoCloseable {
   private final LongAdder failed = new LongAdder();
   private final AtomicReference<Health> health = new AtomicReference<>(Health.FINE);
 
-  /** When the current group began, by {@link System#nanoTime}; absent between groups. */
+  /** The {@link System#nanoTime} at which the current group started, or null between groups. */
   private volatile @Nullable Long writingSince;
 
-  /** This field and those below belong to the writer's thread. */
+  /** This field and the following ones are accessed only by the writer thread. */
   private final WriteFailureLog log;
 
-  /** Absent while there is no connection. */
+  /** Null while disconnected. */
   private @Nullable WriteBatch batch;
 
   private boolean wasDisconnected;
-  private long impatientUntil = System.nanoTime();
+  private long shortLockTimeoutUntil = System.nanoTime();
 
-  /** A write with a result. */
+  /** A write that returns a value. */
   @FunctionalInterface
   public interface Call<T> {
     T runIn(WriteBatch batch) throws SQLException;
   }
 
-  /** Makes connections for writing. */
+  /** Opens connections for the writer. */
   @FunctionalInterface
   public interface ConnectionFactory {
     Connection connect() throws SQLException;
   }
 
   /**
-   * Runs on the writer's connection after each commit. If it fails, that connection is replaced.
+   * A hook that runs on the writer's connection after each commit. If the hook fails, the
+   * connection is replaced.
    */
   @FunctionalInterface
   interface Maintenance {
@@ -140,13 +147,13 @@ public final class GroupWriter implements AutoCloseable {
     this.database = database;
     this.log = new WriteFailureLog(database);
     this.connections = connections;
-    this.patience = config.patience();
+    this.retryTimeout = config.retryTimeout();
     this.queue = new WriteQueue(config.maxQueue(), config.maxQueueBytes());
     this.thread = Thread.ofPlatform().name("store-writer").daemon().start(this::run);
   }
 
   /**
-   * Submits a write that belongs to running work.
+   * Submits a write for work that is already in progress.
    *
    * @return a future that completes when the write is durable, however long that takes. It fails
    *     with {@link StoreException} if the write may not be durable, or with the exception of the
@@ -157,7 +164,7 @@ public final class GroupWriter implements AutoCloseable {
   }
 
   /**
-   * Submits a write that belongs to running work.
+   * Submits a write for work that is already in progress.
    *
    * @param bytes the approximate size of the write in bytes
    */
@@ -166,7 +173,7 @@ public final class GroupWriter implements AutoCloseable {
   }
 
   /**
-   * Submits a write that belongs to running work.
+   * Submits a write for work that is already in progress.
    *
    * @param delay how long the write may wait for another write whose commit it can share
    */
@@ -175,10 +182,10 @@ public final class GroupWriter implements AutoCloseable {
   }
 
   /**
-   * Runs statements that return something in the writer's transaction, in order with the other
+   * Runs statements that return a value in the writer's transaction, in order with the other
    * writes.
    *
-   * @return the value of the run that was committed
+   * @return a future for the value from the execution that was committed
    */
   public <T> CompletableFuture<T> call(Call<T> call) {
     AtomicReference<T> value = new AtomicReference<>();
@@ -187,8 +194,9 @@ public final class GroupWriter implements AutoCloseable {
   }
 
   /**
-   * Submits a small write that waits only for the transaction in progress, such as the renewal of a
-   * lease. The caller must have few of them at a time.
+   * Submits a small, high-priority write, such as a lease renewal. It waits only for the
+   * transaction in progress. Such writes bypass the queue limits, so callers must keep few of them
+   * outstanding.
    */
   public CompletableFuture<Void> submitUrgent(Write write) {
     CompletableFuture<Void> done = new CompletableFuture<>();
@@ -197,7 +205,7 @@ public final class GroupWriter implements AutoCloseable {
         : CompletableFuture.failedFuture(new StoreException("the store is closed"));
   }
 
-  /** Whether a write has been waiting or running for five seconds. */
+  /** Returns whether any write has been queued or running for at least five seconds. */
   public boolean isBehind() {
     return queue.lag().compareTo(SLOW_COMMIT) >= 0 || health().fault() == StoreFault.SLOW;
   }
@@ -215,26 +223,29 @@ public final class GroupWriter implements AutoCloseable {
           queue.isClosed()
               ? new StoreException("the store is closed")
               : new StoreException(
-                  StoreFault.SLOW, "the store cannot keep up: too many writes wait for it", null));
+                  StoreFault.SLOW, "the store cannot keep up: too many writes are queued", null));
     }
     return done;
   }
 
   /**
-   * Calls a listener on the writer's thread at the first commit after a connection was lost.
-   * Commits may have been repeated meanwhile, or been lost in a fail-over of the server.
+   * Registers a listener that runs on the writer thread after the first commit following a
+   * reconnect. Earlier commits may have been repeated, or lost in a database fail-over.
    */
   public void onReconnect(Runnable listener) {
     reconnectListeners.add(listener);
   }
 
-  /** Statistics since the start. */
+  /** Returns cumulative statistics since startup. */
   public WriterStats stats() {
     return new WriterStats(
         groups.sum(), writes.sum(), commitNanos.sum(), failed.sum(), queue.size());
   }
 
-  /** Whether the latest group was committed, and the current one is not overdue. */
+  /**
+   * Returns the store's health. It is healthy if the latest group was committed and the current one
+   * is not overdue.
+   */
   public Health health() {
     Long since = writingSince;
     Duration waited = Duration.ofNanos(since == null ? 0 : System.nanoTime() - since);
@@ -268,7 +279,7 @@ public final class GroupWriter implements AutoCloseable {
       commitWithRetry(group);
     } catch (SQLException | RuntimeException failure) {
       writingSince = null;
-      if (group.size() > 1 && isOfSingleWrite(failure)) {
+      if (group.size() > 1 && isCausedBySingleWrite(failure)) {
         for (Waiting waiting : group) {
           for (Waiting urgent : queue.takeUrgent()) {
             write(List.of(urgent));
@@ -304,14 +315,14 @@ public final class GroupWriter implements AutoCloseable {
     try {
       maintenance.run(requireNonNull(batch).connection());
     } catch (SQLException failure) {
-      LOG.debug("The maintenance of the store {} has failed", database, failure);
+      LOG.debug("Maintenance of the store {} failed", database, failure);
       disconnect();
     }
   }
 
-  /** Commits a group, and retries after transient failures until the patience runs out. */
+  /** Commits a group, and retries after transient failures until the retry timeout expires. */
   private void commitWithRetry(List<Waiting> group) throws SQLException, InterruptedException {
-    long end = System.nanoTime() + patience.toNanos();
+    long end = System.nanoTime() + retryTimeout.toNanos();
     long backoff = FIRST_BACKOFF_MILLIS;
     while (true) {
       try {
@@ -324,14 +335,15 @@ public final class GroupWriter implements AutoCloseable {
           disconnect();
         }
         if (kind == FailureKind.ROW_LOCKED) {
-          impatientUntil = System.nanoTime() + IMPATIENCE.toNanos();
+          shortLockTimeoutUntil = System.nanoTime() + SHORT_LOCK_TIMEOUT_PERIOD.toNanos();
         }
         boolean isTransient = kind == FailureKind.UNAVAILABLE || kind == FailureKind.TRANSIENT;
-        // If this process stood still, as at a cold start, the database has used up no patience.
-        boolean stoodStill =
+        // If this process itself stalled, as in a cold start, the database is not at fault. Retry
+        // once even if the timeout has expired.
+        boolean hasStalled =
             backoff == FIRST_BACKOFF_MILLIS && Dialect.IDLE_SESSION.equals(broken.getSQLState());
         if (!isTransient
-            || (System.nanoTime() - end >= 0 && !stoodStill)
+            || (System.nanoTime() - end >= 0 && !hasStalled)
             || !health.get().works()) {
           throw broken;
         }
@@ -341,9 +353,9 @@ public final class GroupWriter implements AutoCloseable {
         rollBack();
         throw ofWrite;
       } catch (VirtualMachineError exhausted) {
-        // The thread must survive: without it nothing is stored any more.
+        // The writer thread must survive, or no further writes would be stored.
         disconnect();
-        throw new StoreException("this process has too little memory for a write", exhausted);
+        throw new StoreException("this process ran out of memory during a write", exhausted);
       }
     }
   }
@@ -357,7 +369,7 @@ public final class GroupWriter implements AutoCloseable {
     }
     if (dialect == Dialect.POSTGRESQL) {
       target.pipeline();
-      String lockTimeout = System.nanoTime() - impatientUntil < 0 ? "250ms" : "5s";
+      String lockTimeout = System.nanoTime() - shortLockTimeoutUntil < 0 ? "250ms" : "5s";
       target.defer(parser.parse(Postgres.BEGIN).with("lock_timeout", lockTimeout), () -> {});
     }
     for (Waiting waiting : group) {
@@ -375,7 +387,7 @@ public final class GroupWriter implements AutoCloseable {
         batch.connection().rollback();
       }
     } catch (SQLException gone) {
-      LOG.debug("A connection could not be rolled back and is closed", gone);
+      LOG.debug("Rollback failed; closing the connection", gone);
       disconnect();
     }
   }
@@ -393,7 +405,7 @@ public final class GroupWriter implements AutoCloseable {
     }
   }
 
-  private boolean isOfSingleWrite(Exception failure) {
+  private boolean isCausedBySingleWrite(Exception failure) {
     return !(failure instanceof SQLException refused)
         || dialect.classify(refused) == FailureKind.REFUSED
         || dialect.classify(refused) == FailureKind.ROW_LOCKED
@@ -412,26 +424,26 @@ public final class GroupWriter implements AutoCloseable {
     if (!(failure instanceof SQLException broken)) {
       return failure instanceof RuntimeException own ? own : new IllegalStateException(failure);
     }
-    String sentence = dialect.describe(database, broken);
+    String message = dialect.describe(database, broken);
     if (dialect.classify(broken) != FailureKind.REFUSED
         && dialect.classify(broken) != FailureKind.ROW_LOCKED) {
-      health.set(new Health(dialect.forClients(broken), sentence));
-      String line = log.failed(size, sentence, System.nanoTime());
+      health.set(new Health(dialect.forClients(broken), message));
+      String line = log.failed(size, message, System.nanoTime());
       if (line != null) {
         LOG.error(line);
       }
     } else {
-      LOG.warn("A write has failed: {}", sentence);
+      LOG.warn("A write failed: {}", message);
     }
-    return new StoreException(dialect.forClients(broken), sentence, broken);
+    return new StoreException(dialect.forClients(broken), message, broken);
   }
 
-  /** Completes the writes that wait, up to a time limit, and stops. */
+  /** Flushes pending writes, subject to a timeout, and stops the writer thread. */
   @Override
   public void close() {
     queue.close();
     try {
-      if (!thread.join(CLOSE_LIMIT)) {
+      if (!thread.join(CLOSE_TIMEOUT)) {
         thread.interrupt();
       }
     } catch (InterruptedException stopped) {

@@ -22,19 +22,20 @@ import org.springframework.core.io.support.PathMatchingResourcePatternResolver;
 import org.springframework.jdbc.core.RowMapper;
 
 /**
- * Brings the tables of one module up to date, with its scripts {@code
+ * Migrates one module's tables, using the scripts {@code
  * io/grapevine/<module>/migration/V<n>__<name>.sql}.
  *
- * <p>All happens in one transaction of the caller, with nothing that outlasts it. So peers may
- * start together, and behind a pooler. Flyway would need the state of a session, and its jars would
- * change how Spring Boot configures the Flyway of an application.
+ * <p>All scripts run in the caller's transaction and use no session state. Peers can therefore
+ * start concurrently, and behind a connection pooler. Flyway is not used because it needs session
+ * state, and because its presence on the class path would affect Spring Boot's Flyway
+ * auto-configuration in the application.
  *
- * <p>A peer accepts a store with migrations that it does not know, which is what lets a release be
- * rolled back. A script that older peers cannot live with says so: with the line {@code -- oldest:
- * 3}, a peer that knows only two scripts refuses to start.
+ * <p>A peer accepts a store that has unknown migrations, which allows a release to be rolled back.
+ * A script that breaks older peers must say so. For example, with the line {@code -- oldest: 3}, a
+ * peer that knows only two scripts refuses to start.
  */
 final class Migrations {
-  /** The module with the tables of the queue. */
+  /** The module that contains the queue's tables. */
   static final String CORE = "storage";
 
   private static final String HISTORY = "grapevine_migrations";
@@ -66,8 +67,7 @@ final class Migrations {
   }
 
   /**
-   * Applies the scripts that the store lacks. If there are none, it needs no right to change the
-   * schema.
+   * Applies the pending scripts. If none are pending, no DDL privileges are required.
    *
    * @throws StoreException if this version cannot use the store
    */
@@ -100,7 +100,7 @@ final class Migrations {
     }
   }
 
-  /** A script, followed by the statement that records it as applied. */
+  /** Returns the script, followed by the statement that records it as applied. */
   private String recorded(String module, int version, String script) {
     Matcher oldest = OLDEST.matcher(script);
     return "%s\nINSERT INTO %s VALUES ('%s', %s, %s, '%s', '%s');"
@@ -115,7 +115,7 @@ final class Migrations {
             Version.CURRENT);
   }
 
-  /** All that {@link #apply} would do to an empty PostgreSQL schema. */
+  /** Returns the SQL that {@link #apply} would run on an empty PostgreSQL schema. */
   String script(List<String> modules, ClassLoader loader) {
     StringJoiner all = new StringJoiner("\n\n", "BEGIN;\n", "\nCOMMIT;");
     all.add(
@@ -132,13 +132,16 @@ final class Migrations {
     RowMapper<String> name = (row, _) -> row.getString(1);
     List<String> tables;
     if (dialect == Dialect.POSTGRESQL) {
-      // With a stricter isolation, a peer would not see the work of the one that it has waited for.
+      // At a stricter isolation level, this peer would not see the migrations applied by the
+      // previous lock holder.
       ddl.execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
-      // A peer that freezes with this lock would keep all others from starting.
+      // Without this timeout, a peer that freezes while holding the lock would keep all others from
+      // starting.
       ddl.execute("SET LOCAL idle_in_transaction_session_timeout = '15s'");
       ddl.execute(
           "SELECT pg_advisory_xact_lock(%s, %s)".formatted(HISTORY.hashCode(), schema.hashCode()));
-      // A change that waits for a table would hold up all running peers behind it.
+      // DDL that waits for a table lock blocks all running peers' queries on that table, so limit
+      // the wait.
       ddl.execute("SET LOCAL lock_timeout = '2s'; SET LOCAL search_path = \"" + schema + "\"");
       if (!sql.exists(
           parser
@@ -161,7 +164,7 @@ final class Migrations {
       ddl.executeUpdate(CREATE_HISTORY);
     } else if (!tables.contains(HISTORY)) {
       throw new StoreException(
-          "The store %s has tables of another program or of a development build, such as %s. %s"
+          "The store %s contains tables from another program or a development build, such as %s. %s"
               .formatted(store, tables.getFirst(), useAnother()));
     }
   }
@@ -169,24 +172,24 @@ final class Migrations {
   private void check(Applied applied, NavigableMap<Integer, String> scripts) {
     if (applied.oldest() > scripts.lastKey()) {
       throw new StoreException(
-          "The store %s was changed by the newer version %s, and version %s is too old for it. Start that version, or restore a backup from before the upgrade."
+          "The store %s was migrated by a newer version (%s), and this version (%s) is too old to use the store. Run the newer version, or restore a backup from before the upgrade."
               .formatted(store, applied.release(), Version.CURRENT));
     }
     String own = scripts.get(applied.version());
     if (own != null && !checksum(own).equals(applied.checksum())) {
       throw new StoreException(
-          "The store %s was made by a development build, and this version cannot convert it. Let that build finish the jobs that you need. %s"
+          "The store %s was created by a development build, and this version cannot migrate it. Use that build to finish any jobs that you still need. %s"
               .formatted(store, useAnother()));
     }
   }
 
   private String useAnother() {
     return dialect == Dialect.SQLITE
-        ? "Move the file away, with those that end in -wal and -shm, or set grapevine.storage.url."
-        : "Set grapevine.storage.schema to a new or empty schema, in place of " + schema + ".";
+        ? "Move the file away, together with its -wal and -shm files, or set grapevine.storage.url."
+        : "Set grapevine.storage.schema to a new or empty schema, instead of " + schema + ".";
   }
 
-  /** Comments and line ends may change without harm. */
+  /** Computes a script's checksum, ignoring comments and whitespace. */
   private static String checksum(String script) {
     return Digest.of(script.replaceAll("--.*|\\s", "").getBytes(UTF_8)).hex();
   }

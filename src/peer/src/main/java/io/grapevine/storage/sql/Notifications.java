@@ -26,28 +26,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries hints between the processes that share a PostgreSQL database, by {@code LISTEN} and
- * {@code NOTIFY}. On SQLite, which belongs to one process, it does nothing.
+ * Exchanges hints between the processes that share a PostgreSQL database, using {@code LISTEN} and
+ * {@code NOTIFY}. It does nothing on SQLite, which only one process uses.
  *
- * <p>A hint is a single word that says where to look, such as the id of a job that has changed. The
- * tables remain the truth, so a hint may be lost without harm. Hints are collected for a few
- * milliseconds and sent after the commit that they are about, because PostgreSQL serialises all
- * transactions that notify. A process does not receive its own hints. Safe for use by many threads.
+ * <p>A hint is a single word that identifies what to reread, such as the id of a changed job. The
+ * tables remain the source of truth, so losing a hint is harmless. Hints are batched for a few
+ * milliseconds and sent after the commit that they refer to, because PostgreSQL serializes all
+ * transactions that notify. A process does not receive its own hints. Thread-safe.
  */
 public final class Notifications implements AutoCloseable {
-  /** The hint that subscribers get after each new connection, since they may have missed others. */
+  /**
+   * The hint that tells subscribers that they may have missed notifications, for example after a
+   * reconnect.
+   */
   public static final String GAP = "gap";
 
   private static final Logger LOG = LoggerFactory.getLogger(Notifications.class);
   private static final String CHANNEL = "grapevine";
   private static final Executor SOON = CompletableFuture.delayedExecutor(20, TimeUnit.MILLISECONDS);
-  private static final Duration LOOK_INTERVAL = Duration.ofMillis(50);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
   private static final Duration RECONNECT_DELAY = Duration.ofSeconds(1);
 
-  /** After so long a silence, the listener checks that its connection still works. */
-  private static final int SILENCE_MILLIS = 5_000;
+  /** The idle time after which the listener checks that its connection is still alive. */
+  private static final int IDLE_MILLIS = 5_000;
 
-  /** A notification has at most 8 000 bytes, and a hint at most 64. */
+  /**
+   * Maximum number of hints per notification. PostgreSQL limits the payload to 8,000 bytes, and a
+   * hint has at most 64.
+   */
   private static final int HINTS_PER_NOTIFICATION = 120;
 
   private final String sender = UUID.randomUUID().toString();
@@ -56,15 +62,18 @@ public final class Notifications implements AutoCloseable {
   private final List<Consumer<String>> subscribers = new CopyOnWriteArrayList<>();
   private final CountDownLatch closed = new CountDownLatch(1);
 
-  /** Without notifications, subscribers are told regularly to look for themselves. */
+  /**
+   * The fallback if {@code LISTEN} is unavailable: periodically tells subscribers to reread the
+   * tables.
+   */
   private final PeriodicTask polling =
-      PeriodicTask.every(Duration.ofMillis(SILENCE_MILLIS), "store-polling", () -> deliver(GAP));
+      PeriodicTask.every(Duration.ofMillis(IDLE_MILLIS), "store-polling", () -> deliver(GAP));
 
   /** Guarded by this. */
   private final Set<String> unsent = new LinkedHashSet<>();
 
   private volatile @Nullable Connection listening;
-  private final @Nullable PeriodicTask betweenReads;
+  private final @Nullable PeriodicTask sharedPolling;
 
   /** The shared connection on which {@code LISTEN} was last run. */
   private @Nullable PGConnection session;
@@ -72,20 +81,21 @@ public final class Notifications implements AutoCloseable {
   /**
    * @param source the data source of the listening connection; null if no other process can use the
    *     database
-   * @param mayListen false behind a pooler, where {@code LISTEN} would stay with a session that
-   *     other clients get next
+   * @param mayListen false behind a pooler, where {@code LISTEN} would remain active on a session
+   *     that is then handed to other clients
    * @param isShared whether the source has only one connection, which also serves the reads
    */
   Notifications(
       @Nullable DataSource source, GroupWriter writer, boolean mayListen, boolean isShared) {
     this.source = source;
     this.writer = writer;
-    this.betweenReads =
+    this.sharedPolling =
         source != null && mayListen && isShared
-            ? PeriodicTask.every(LOOK_INTERVAL, "store-listener", () -> look(source))
+            ? PeriodicTask.every(
+                POLL_INTERVAL, "store-listener", () -> pollSharedConnection(source))
             : null;
-    if (betweenReads != null) {
-      betweenReads.start();
+    if (sharedPolling != null) {
+      sharedPolling.start();
     } else if (source != null && mayListen) {
       Thread.ofPlatform().name("store-listener").daemon().start(() -> listen(source));
     } else if (source != null) {
@@ -100,12 +110,15 @@ public final class Notifications implements AutoCloseable {
     }
   }
 
-  /** Calls the subscriber with each hint of another process, always on the same thread. */
+  /**
+   * Registers a subscriber for the hints of other processes. It is always called on the same
+   * thread.
+   */
   public void subscribe(Consumer<String> subscriber) {
     subscribers.add(subscriber);
   }
 
-  /** Like {@link #subscribe(Consumer)}, for one hint. */
+  /** Like {@link #subscribe(Consumer)}, but only for the given hint. */
   public void subscribe(String wanted, Runnable subscriber) {
     subscribe(
         hint -> {
@@ -143,12 +156,12 @@ public final class Notifications implements AutoCloseable {
           statement.execute("LISTEN " + CHANNEL);
           deliver(GAP);
           while (closed.getCount() > 0) {
-            if (!receive(connection.unwrap(PGConnection.class).getNotifications(SILENCE_MILLIS))) {
+            if (!receive(connection.unwrap(PGConnection.class).getNotifications(IDLE_MILLIS))) {
               statement.execute("SELECT 1");
             }
           }
         } catch (SQLException lost) {
-          LOG.debug("The store sends no notifications at the moment", lost);
+          LOG.debug("Cannot receive notifications from the store; will retry", lost);
         }
       } while (!closed.await(RECONNECT_DELAY.toMillis(), TimeUnit.MILLISECONDS));
     } catch (InterruptedException stopped) {
@@ -157,10 +170,10 @@ public final class Notifications implements AutoCloseable {
   }
 
   /**
-   * Collects what the shared connection has received. It is given back first, because subscribers
-   * may read.
+   * Polls the shared connection for notifications. The connection is released before they are
+   * delivered, because subscribers may need it for queries.
    */
-  private void look(DataSource reader) {
+  private void pollSharedConnection(DataSource reader) {
     PGConnection before = session;
     PGNotification[] received;
     try (Connection connection = reader.getConnection();
@@ -172,9 +185,9 @@ public final class Notifications implements AutoCloseable {
       session = current;
       received = current.getNotifications();
     } catch (SQLException lost) {
-      // The next LISTEN shows the pool that its connection is broken.
+      // Force a new LISTEN on the next poll, so that the pool detects the broken connection.
       session = null;
-      LOG.debug("The store sends no notifications at the moment", lost);
+      LOG.debug("Cannot receive notifications from the store; will retry", lost);
       return;
     }
     if (!Objects.equals(before, session)) {
@@ -183,13 +196,16 @@ public final class Notifications implements AutoCloseable {
     var _ = receive(received);
   }
 
-  /** The connection returns to the application, where nothing would collect its notifications. */
+  /**
+   * Stops listening before the connection is returned to the application's pool, where
+   * notifications would pile up unread.
+   */
   private static void unlisten(DataSource reader) {
     try (Connection connection = reader.getConnection();
         Statement statement = connection.createStatement()) {
       statement.execute("UNLISTEN " + CHANNEL);
     } catch (SQLException gone) {
-      LOG.debug("The listening connection is gone", gone);
+      LOG.debug("UNLISTEN failed on the listening connection", gone);
     }
   }
 
@@ -208,19 +224,19 @@ public final class Notifications implements AutoCloseable {
       try {
         subscriber.accept(hint);
       } catch (RuntimeException failed) {
-        LOG.debug("A notification of the store could not be handled", failed);
+        LOG.debug("A notification from the store could not be handled", failed);
       }
     }
   }
 
-  /** Passes the last hints to the writer, and stops listening. */
+  /** Flushes unsent hints to the writer, and stops listening. */
   @Override
   public void close() {
     flush();
     closed.countDown();
     polling.close();
-    if (betweenReads != null && source != null) {
-      betweenReads.close();
+    if (sharedPolling != null && source != null) {
+      sharedPolling.close();
       unlisten(source);
     }
     Connection connection = listening;

@@ -19,27 +19,29 @@ import org.postgresql.util.PSQLException;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 
 /**
- * Connections to a PostgreSQL server. Every wait has a timeout, which the URL can change. Nothing
- * relies on a start-up parameter or on the state of a session, so a pooler may stand in between.
+ * Creates connections to a PostgreSQL server. All waits have timeouts, which URL parameters can
+ * override. No startup parameters or session state are used, so connection poolers are supported.
  */
 final class Postgres {
   static final String URL = "jdbc:postgresql:";
   private static final int DEFAULT_PORT = 5432;
   private static final int CONNECT_SECONDS = 5;
   private static final int LOGIN_SECONDS = 30;
-  private static final int ANSWER_SECONDS = 15;
+  private static final int SOCKET_TIMEOUT_SECONDS = 15;
 
-  /** Longest answer to a statement of a migration, which may change every row of a large store. */
+  /**
+   * The network timeout for a migration statement, which may rewrite every row of a large store.
+   */
   private static final int MIGRATION_SECONDS = 3_600;
 
   /**
-   * The first statement of each transaction of the writer. Its settings end with the transaction,
-   * because a pooler keeps no state of a session.
+   * The first statement of each writer transaction. The settings are transaction-local, because a
+   * pooler does not preserve session state.
    *
-   * <p>The timeouts end the transaction of a frozen peer, so that others can take over its jobs. A
-   * queue's tables go from empty to large within seconds, so a plan that scans a table because it
-   * was empty must never be made. A bitmap scan is no better, because it reads all matching rows
-   * before a LIMIT applies.
+   * <p>The timeouts abort a frozen peer's transaction, so that other peers can take over its jobs.
+   * Sequential scans are disabled because queue tables can grow from empty to large within seconds,
+   * which would make a cached plan very slow. Bitmap scans are disabled because they read all
+   * matching rows before a LIMIT applies.
    */
   static final String BEGIN =
       "SELECT set_config('lock_timeout', :lock_timeout, true), set_config('statement_timeout',"
@@ -49,13 +51,18 @@ final class Postgres {
 
   private static final Pattern SCHEMA_NAME = Pattern.compile("[a-z_][a-z0-9_]{0,62}");
 
-  /** A URL without its parameters. It has no room for a misplaced password. */
+  /**
+   * Matches a JDBC URL without its parameters. The pattern rejects URLs with embedded credentials.
+   */
   private static final Pattern ADDRESS =
       Pattern.compile(URL + "(//(([\\w.-]+|\\[[\\w:.%]+])(:\\d+)?,?)*+/)?[^/:;=&@\\s]*");
 
   private Postgres() {}
 
-  /** The driver logs a URL that it cannot read, so it never sees the parameters as a text. */
+  /**
+   * Parses the JDBC URL. The parameters are set individually, because the driver logs URLs that it
+   * cannot parse, which could leak the password.
+   */
   private static PGSimpleDataSource parse(DatabaseConfig config) {
     PGSimpleDataSource source = new PGSimpleDataSource();
     String[] parts = config.url().split("\\?", 2);
@@ -67,12 +74,14 @@ final class Postgres {
       source.setConnectTimeout(CONNECT_SECONDS);
       source.setLoginTimeout(LOGIN_SECONDS);
       source.setSslResponseTimeout(LOGIN_SECONDS * 1_000);
-      source.setSocketTimeout(ANSWER_SECONDS);
+      source.setSocketTimeout(SOCKET_TIMEOUT_SECONDS);
       for (String parameter : (parts.length == 1 ? "" : parts[1]).split("&", -1)) {
         String[] pair = parameter.split("=", 2);
         PGProperty property = PGProperty.forName(pair[0]);
         String value = pair.length == 1 ? "" : URLDecoder.decode(pair[1], UTF_8);
-        // After a wrong separator the password is part of another value, which errors quote.
+        // If the URL uses a wrong parameter separator, the password ends up in another parameter's
+        // value, which error
+        // messages may quote.
         if (property != PGProperty.PASSWORD && value.contains("password=")) {
           throw new IllegalArgumentException();
         }
@@ -82,13 +91,13 @@ final class Postgres {
       }
     } catch (IllegalArgumentException _) {
       throw new StoreException(
-          "grapevine.storage.url is not the address of a PostgreSQL database, such as"
+          "grapevine.storage.url is not a valid PostgreSQL URL, such as"
               + " jdbc:postgresql://host:5432/grapevine");
     }
     return source;
   }
 
-  /** The name of the schema that has the tables. */
+  /** Returns the validated name of the store's schema. */
   static String schema(DatabaseConfig config) {
     String name =
         config.schema() != null
@@ -96,7 +105,7 @@ final class Postgres {
             : requireNonNullElse(parse(config).getCurrentSchema(), Database.SCHEMA);
     if (!SCHEMA_NAME.matcher(name).matches()) {
       throw new StoreException(
-          "'%s' cannot be the name of the store's schema. Set grapevine.storage.schema to a name of lower-case letters, digits and underscores."
+          "'%s' is not a valid schema name. Set grapevine.storage.schema to a name of lower-case letters, digits and underscores."
               .formatted(name));
     }
     return name;
@@ -113,20 +122,24 @@ final class Postgres {
     source.setCurrentSchema(null);
     source.setApplicationName("grapevine");
     source.setTcpKeepAlive(true);
-    // An error would otherwise quote the row, with its payload and the tokens of its awards.
+    // Error messages would otherwise include the row's data, such as the payload and award tokens.
     source.setLogServerErrorDetail(false);
 
     return source;
   }
 
-  /** Keeps the pool of readers from changing the login timeout of a source, or waiting for it. */
+  /**
+   * Wraps a data source so that the reader pool can neither change the login timeout nor use it as
+   * a shutdown timeout.
+   */
   static DataSource keepingLoginTimeout(DataSource server) {
     return new DelegatingDataSource(server) {
-      // The pool would replace the timeout of the URL by its own, for the writer too.
+      // The pool would override the URL's timeout with its own, which would also affect the writer.
       @Override
       public void setLoginTimeout(int seconds) {}
 
-      // When the pool closes, it waits so many seconds for its own threads.
+      // On shutdown, the pool uses this value as the timeout in seconds for its threads to
+      // terminate.
       @Override
       public int getLoginTimeout() {
         return 1;
@@ -135,8 +148,8 @@ final class Postgres {
   }
 
   /**
-   * Gives the connections of an application's pool the settings on which the store relies. The pool
-   * resets them.
+   * Wraps an application's pool so that borrowed connections have the settings that the store
+   * relies on. The pool resets them when a connection is returned.
    */
   static DataSource borrowing(DataSource pool) {
     return new DelegatingDataSource(pool) {
@@ -145,7 +158,7 @@ final class Postgres {
         Connection connection = super.getConnection();
         try {
           connection.setAutoCommit(true);
-          connection.setNetworkTimeout(Runnable::run, ANSWER_SECONDS * 1_000);
+          connection.setNetworkTimeout(Runnable::run, SOCKET_TIMEOUT_SECONDS * 1_000);
           if (connection.getTransactionIsolation() != Connection.TRANSACTION_READ_COMMITTED) {
             connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
           }
@@ -159,9 +172,9 @@ final class Postgres {
   }
 
   /**
-   * Applies the migrations of a module, on a connection that waits long for an answer.
+   * Applies a module's migrations, on a connection with a long network timeout.
    *
-   * @throws StoreException if that fails; says what to do
+   * @throws StoreException on failure, with a message that suggests a fix
    */
   static void migrate(
       DataSource source, SqlParser parser, String name, String module, ClassLoader loader) {
@@ -176,13 +189,13 @@ final class Postgres {
   }
 
   /**
-   * Checks that the database can be a store, and returns whether a pooler stands in front of it.
-   * That shows itself by making up the process id which it gives at the login.
+   * Checks that the database is usable as a store, and returns whether it is behind a connection
+   * pooler. Behind a pooler, the process id reported at login differs from the real backend's.
    *
-   * @throws StoreException if it cannot be used; says what to do
+   * @throws StoreException if the database is unusable, with a message that suggests a fix
    */
-  static boolean examine(DataSource source, String name, String schema) {
-    String question =
+  static boolean checkAndDetectPooler(DataSource source, String name, String schema) {
+    String sql =
         """
         SELECT pg_backend_pid() AS backend_pid, current_user AS user_name,
           current_setting('server_encoding') AS server_encoding,
@@ -192,11 +205,11 @@ final class Postgres {
             .formatted(schema);
     try (Connection connection = source.getConnection();
         Statement query = connection.createStatement();
-        ResultSet row = query.executeQuery(question)) {
+        ResultSet row = query.executeQuery(sql)) {
       row.next();
       if (!row.getString("server_encoding").equals("UTF8")) {
         throw new StoreException(
-            "The store %s has the encoding %s, which cannot hold every text. Use a database that was created with ENCODING 'UTF8'."
+            "The store %s uses the %s encoding, which cannot represent all Unicode characters. Use a database that was created with ENCODING 'UTF8'."
                 .formatted(name, row.getString("server_encoding")));
       }
       if (row.getBoolean("is_denied")) {
@@ -215,22 +228,23 @@ final class Postgres {
         switch (state(failure)) {
           case "28P01", "08004" -> "Check grapevine.storage.user and grapevine.storage.password.";
           case "28000" ->
-              "Check grapevine.storage.user, and that the server's pg_hba.conf admits it from"
-                  + " here.";
-          case "3D000" -> "Create that database, or name another one in grapevine.storage.url.";
+              "Check grapevine.storage.user, and that the server's pg_hba.conf allows that user to"
+                  + " connect from this machine.";
+          case "3D000" -> "Create that database, or specify another one in grapevine.storage.url.";
           case "42501" ->
               "Grant the user CONNECT and CREATE on the database, or make it the owner of the"
-                  + " schema that grapevine.storage.schema names, and of its tables.";
-          case "25006" -> "Name the primary server in grapevine.storage.url, and not a standby.";
+                  + " schema (grapevine.storage.schema) and its tables.";
+          case "25006" -> "Point grapevine.storage.url at the primary server, not at a standby.";
           case "53300" ->
               "Raise max_connections, or use a pooler. Each peer needs up to six connections.";
           case "55P03" ->
-              "A long transaction keeps a migration from its table. End it, or wait for it.";
+              "A long-running transaction is blocking a migration. Terminate that transaction, or"
+                  + " wait for it to finish.";
           case "08P01" ->
-              "This is usually the answer of a pooler. Check that it knows the database, that its"
-                  + " pool_mode is session or transaction, and that the URL has no parameter named"
-                  + " options.";
-          default -> "Check that the server runs, and check grapevine.storage.url.";
+              "This error usually comes from a connection pooler. Check that it is configured for"
+                  + " this database, that its pool_mode is session or transaction, and that the URL"
+                  + " has no parameter named options.";
+          default -> "Check that the server is running, and check grapevine.storage.url.";
         };
     return new StoreException(
         "The store %s cannot be opened: %s %s"
@@ -239,7 +253,8 @@ final class Postgres {
   }
 
   /**
-   * The SQLSTATE of a failure. PgBouncer reports all as 08P01, and keeps only the server's words.
+   * Returns the SQLSTATE of a failure. PgBouncer reports every error as 08P01, so in that case the
+   * state is inferred from the message.
    */
   private static String state(SQLException failure) {
     if (!"08P01".equals(failure.getSQLState())) {
@@ -253,7 +268,7 @@ final class Postgres {
     };
   }
 
-  /** Servers and database for an operator, without user and password. */
+  /** Returns the hosts and the database name for use in messages, without credentials. */
   static String name(PGSimpleDataSource source) {
     String[] hosts = source.getServerNames();
     int[] ports = Arrays.copyOf(source.getPortNumbers(), hosts.length);
@@ -265,7 +280,10 @@ final class Postgres {
     return servers + "/" + source.getDatabaseName();
   }
 
-  /** Whether a wait for a lock was for a row. Only then does the server say where it happened. */
+  /**
+   * Returns whether a lock timeout was for a row lock. Only in that case does the server's error
+   * have a context ("where") field.
+   */
   static boolean isAboutRow(SQLException failure) {
     return requireNonNullElse(failure.getNextException(), failure) instanceof PSQLException error
         && error.getServerErrorMessage() != null

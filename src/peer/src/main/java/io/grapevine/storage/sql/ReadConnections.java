@@ -11,9 +11,9 @@ import javax.sql.DataSource;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 
 /**
- * Lends a reading connection for one statement at a time. Inside a transaction of the application,
- * Spring keeps each connection that it has used until the commit, so a few slow transactions would
- * otherwise stop all reads of the store.
+ * A data source that borrows a read connection for one statement at a time. Within an application's
+ * transaction, Spring holds every connection that it has used until the commit, so a few slow
+ * transactions could otherwise exhaust the store's reader pool.
  */
 final class ReadConnections extends DelegatingDataSource {
   ReadConnections(DataSource pool) {
@@ -29,7 +29,7 @@ final class ReadConnections extends DelegatingDataSource {
             switch (method.getName()) {
               case "prepareStatement" -> prepare((String) arguments[0]);
               case "close" -> null;
-              case "toString" -> "a reading connection of the store";
+              case "toString" -> "store read connection";
               default -> throw new SQLFeatureNotSupportedException(method.getName());
             });
   }

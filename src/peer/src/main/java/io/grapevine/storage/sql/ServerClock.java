@@ -13,24 +13,24 @@ import java.time.OffsetDateTime;
 import javax.sql.DataSource;
 
 /**
- * The clock of a database server. All requesters on one store take their time from it, so due
- * times, ticks and timeouts do not depend on which of them looks. It asks the server every few
- * seconds, as NTP does, and counts on with {@link System#nanoTime} in between.
+ * A clock that follows the database server's time. All requesters on a store use it, so they agree
+ * on due times, schedule ticks and timeouts. Like NTP, it queries the server every few seconds, and
+ * extrapolates with {@link System#nanoTime} in between.
  */
 final class ServerClock implements InstantSource, AutoCloseable {
 
   private static final Duration INTERVAL = Duration.ofSeconds(5);
 
   private final DataSource server;
-  private final PeriodicTask task = PeriodicTask.every(INTERVAL, "store-clock", this::compare);
+  private final PeriodicTask task = PeriodicTask.every(INTERVAL, "store-clock", this::synchronize);
 
   /** The server's time in nanoseconds since 1970, minus {@link System#nanoTime}. */
   private volatile long offset = Columns.nanos(Instant.now()) - System.nanoTime();
 
-  /** Asks the server for the first time before it returns. */
+  /** Creates the clock, and blocks until it has synchronized with the server once. */
   ServerClock(DataSource server) {
     this.server = server;
-    compare();
+    synchronize();
     task.start();
   }
 
@@ -40,10 +40,10 @@ final class ServerClock implements InstantSource, AutoCloseable {
   }
 
   /**
-   * The server read its clock between question and answer. Ours moves only as far as that proves it
-   * wrong.
+   * Synchronizes with the server. The server read its clock at some point between request and
+   * response, so the offset is only adjusted as far as needed to fall within that interval.
    */
-  private void compare() {
+  private void synchronize() {
     try (Connection connection = server.getConnection();
         PreparedStatement query = connection.prepareStatement("SELECT clock_timestamp()")) {
       long askedAt = System.nanoTime();

@@ -19,7 +19,7 @@ import org.springframework.jdbc.core.namedparam.NamedParameterUtils;
 import org.springframework.jdbc.core.namedparam.ParsedSql;
 
 /**
- * A parsed statement with the values that its named parameters have so far. It is immutable, so a
+ * A parsed statement with the values bound to its named parameters so far. It is immutable, so a
  * statement is parsed once and then bound any number of times:
  *
  * <pre>{@code
@@ -29,16 +29,19 @@ import org.springframework.jdbc.core.namedparam.ParsedSql;
 public final class Sql {
   private static final Object UNBOUND = new Object();
 
-  /** Lets tests notice a wrong parameter name even where a background task catches and retries. */
+  /**
+   * A hook that lets tests detect a wrong parameter name, even if a background task catches the
+   * exception and retries.
+   */
   static volatile Consumer<RuntimeException> misuseListener = _ -> {};
 
   private final Parsed parsed;
 
-  /** The value for each question mark of the text. */
+  /** The bound value for each JDBC placeholder. */
   private final @Nullable Object[] values;
 
   /**
-   * @param names the parameter for each question mark of the text
+   * @param names the parameter name for each JDBC placeholder
    */
   private record Parsed(
       Dialect dialect, String verb, String text, List<String> names, boolean takesColumns) {}
@@ -48,7 +51,7 @@ public final class Sql {
     this.values = values;
   }
 
-  /** Parses a text whose placeholders {@link SqlParser} has filled in. */
+  /** Parses SQL whose template placeholders {@link SqlParser} has already resolved. */
   static Sql parse(String source, Dialect dialect, boolean takesColumns) {
     ParsedSql named = NamedParameterUtils.parseSqlStatement(source);
     List<String> names =
@@ -59,8 +62,8 @@ public final class Sql {
     String text = NamedParameterUtils.substituteNamedParameters(named, null);
     if (dialect == Dialect.POSTGRESQL && verb.equals("INSERT")) {
       // With reWriteBatchedInserts, which many applications set, the driver merges a batch into one
-      // statement and no longer says which rows were inserted. It only does that to statements that
-      // begin with INSERT.
+      // statement and no longer reports which rows were inserted. It only does that to statements
+      // that begin with INSERT.
       text = "WITH unmerged AS (SELECT) " + text;
     }
     return new Sql(
@@ -69,13 +72,15 @@ public final class Sql {
   }
 
   /**
-   * Returns this statement with a value for a parameter, wherever that occurs.
+   * Returns a copy of this statement with the value bound to every occurrence of the named
+   * parameter.
    *
-   * @param value a text, number or byte array, or a {@link JobId}, {@link Digest}, {@link PeerId},
-   *     {@link WorkType} or enum constant. A boolean is stored as 0 or 1, and an {@link Instant} as
-   *     {@link Columns#nanos}. The placeholders {@code anyOf} and {@code idTable} take a collection
-   *     of job ids or digests.
-   * @throws IllegalArgumentException if there is no such parameter, or the value has another type
+   * @param value a string, number or byte array, or a {@link JobId}, {@link Digest}, {@link
+   *     PeerId}, {@link WorkType} or enum constant. A boolean is stored as 0 or 1, and an {@link
+   *     Instant} as {@link Columns#nanos}. The placeholders {@code anyOf} and {@code idTable} take
+   *     a collection of job ids or digests.
+   * @throws IllegalArgumentException if there is no such parameter, or the value's type is
+   *     unsupported
    */
   public Sql with(String name, @Nullable Object value) {
     List<String> names = parsed.names();
@@ -97,7 +102,7 @@ public final class Sql {
     return switch (value) {
       case null -> null;
       case Long _, Integer _, byte[] _ -> value;
-      // Peers can send texts that PostgreSQL rejects.
+      // Remote peers can send strings with characters that PostgreSQL rejects.
       case String text -> WellFormedText.of(text);
       case JobId job -> Columns.id(job);
       case Instant instant -> Columns.nanos(instant);
@@ -110,17 +115,18 @@ public final class Sql {
           parsed
               .dialect()
               .listOf(keys.stream().map(it -> (byte[]) requireNonNull(toColumn(it))).toList());
-      default -> throw new IllegalArgumentException("a column cannot hold a " + value.getClass());
+      default ->
+          throw new IllegalArgumentException("unsupported parameter type: " + value.getClass());
     };
   }
 
-  /** The text for the driver, which has question marks. */
+  /** Returns the SQL for the JDBC driver, with {@code ?} placeholders. */
   public String text() {
     return parsed.text();
   }
 
   /**
-   * The values in the order of the question marks.
+   * Returns the bound values in placeholder order.
    *
    * @throws IllegalStateException if a parameter has no value
    */
@@ -145,12 +151,15 @@ public final class Sql {
     return parsed.verb();
   }
 
-  /** Whether it has PostgreSQL's form of {@link Dialect#rows}, where each parameter is an array. */
+  /**
+   * Returns whether the statement uses PostgreSQL's form of {@link Dialect#rows}, where each
+   * parameter is an array.
+   */
   boolean takesColumns() {
     return parsed.takesColumns();
   }
 
-  /** The text without the values, which may be secret. */
+  /** Returns the SQL without the bound values, which may be sensitive. */
   @Override
   public String toString() {
     return text();

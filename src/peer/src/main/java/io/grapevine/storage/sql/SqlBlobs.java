@@ -39,17 +39,17 @@ import org.slf4j.LoggerFactory;
 import org.springframework.dao.DataAccessException;
 
 /**
- * The blobs of a PostgreSQL store, and of any store that has a {@link Bucket}. They are in parts,
- * so that no statement has to hold a whole one, and each part has a checksum. The statements are in
+ * The blob storage for PostgreSQL stores, and for any store with a {@link Bucket}. Blobs are split
+ * into checksummed parts, so that no statement has to hold an entire blob. The statements are in
  * {@code blobs.sql}.
  *
- * <p>A row of {@code blobs} is one <em>copy</em>. Writers never wait for each other, so a digest
- * can have several, of which all but one are deleted later. A reader takes each part from any
- * complete copy.
+ * <p>Each row of {@code blobs} is one <em>copy</em> of a blob. Writers never wait for each other,
+ * so a digest can have several copies; all but one are deleted later. A reader may fetch each part
+ * from any complete copy.
  *
- * <p>The parts of a copy are either rows or objects in the bucket. Its row is written before the
- * first object and deleted after the last one, so a crash leaves no object that the store does not
- * know.
+ * <p>A copy's parts are stored either as rows or as objects in the bucket. Its row is inserted
+ * before the first object is written and deleted after the last object is deleted, so a crash
+ * leaves no untracked objects.
  */
 final class SqlBlobs implements BlobStore {
   private static final Logger LOG = LoggerFactory.getLogger(SqlBlobs.class);
@@ -57,36 +57,47 @@ final class SqlBlobs implements BlobStore {
   /** The size of a part. Changing it would make existing blobs unreadable. */
   static final int PART_SIZE = 128 << 10;
 
-  /** A smaller blob is not worth a request to the bucket, and a manifest may hold hundreds. */
+  /**
+   * Minimum size of a blob in the bucket. Smaller blobs are stored in rows, because a job may have
+   * hundreds of them and each would need a request.
+   */
   private static final int MIN_OBJECT_SIZE = 16 << 10;
 
   private static final int PARTS_PER_WRITE = 8;
   private static final int PARTS_PER_DELETE = 64;
   private static final int BLOBS_PER_WRITE = 500;
 
-  /** The files of one job are copied side by side, since a small one only waits for round trips. */
-  private static final int COPIES_AT_ONCE = 8;
+  /**
+   * Maximum number of concurrent copies or deletions. Concurrency helps because small files are
+   * dominated by round-trip latency.
+   */
+  private static final int MAX_CONCURRENT_COPIES = 8;
 
   /**
    * The limit on concurrent writes of parts. It is low because all other writes queue behind them.
    */
-  private static final int WRITES_AT_ONCE = 4;
+  private static final int MAX_CONCURRENT_WRITES = 4;
 
-  private static final Duration WRITE_LIMIT = Duration.ofSeconds(30);
+  private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(30);
 
   private final Database database;
   private final @Nullable Bucket bucket;
 
-  /** The files that an SQLite store had before its bucket; null on PostgreSQL. */
-  private final @Nullable FolderBlobs earlier;
+  /**
+   * The local files that an SQLite store wrote before its bucket was configured; null on
+   * PostgreSQL.
+   */
+  private final @Nullable FolderBlobs folderBlobs;
 
   private final WriteBatch.ListWrite<Blob> requireAll = this::requireAll;
   private final Statements sql;
-  private final Semaphore writes = new Semaphore(WRITES_AT_ONCE, true);
+  private final Semaphore writes = new Semaphore(MAX_CONCURRENT_WRITES, true);
 
   record Part(long checksum, Bytes bytes) {}
 
-  /** The copy that has a part, and the part itself unless it is in the bucket. */
+  /**
+   * The result of looking up a part: the id of its copy, and its data unless that is in the bucket.
+   */
   private record Found(Digest copy, @Nullable Part inRow) {}
 
   private record Copy(Digest id, long size, boolean isInBucket) {
@@ -98,11 +109,11 @@ final class SqlBlobs implements BlobStore {
   SqlBlobs(Database database, @Nullable Bucket bucket) {
     this.database = database;
     this.bucket = bucket;
-    this.earlier = database.dialect() == Dialect.SQLITE ? new FolderBlobs(database) : null;
+    this.folderBlobs = database.dialect() == Dialect.SQLITE ? new FolderBlobs(database) : null;
     this.sql = database.statements(SqlBlobs.class, "blobs.sql");
   }
 
-  /** Whether a store has files that only a peer with its bucket can read. */
+  /** Returns whether the store has files that cannot be read without its bucket. */
   static boolean needsBucket(Database database) {
     String onlyObjects = database.dialect() == Dialect.SQLITE ? "" : " WHERE in_bucket = 1";
     return hasRows(
@@ -115,7 +126,7 @@ final class SqlBlobs implements BlobStore {
 
   @Override
   public Optional<JobFiles.Outage> outage() {
-    // A method reference would load the class, and with it the optional SDK.
+    // A method reference would load Bucket, and with it the optional AWS SDK.
     return bucket == null ? Optional.empty() : bucket.outage();
   }
 
@@ -144,7 +155,7 @@ final class SqlBlobs implements BlobStore {
                         && (!present.contains(blob.digest()) || targetOf(blob, target) != null))
             .gather(
                 Gatherers.mapConcurrent(
-                    COPIES_AT_ONCE,
+                    MAX_CONCURRENT_COPIES,
                     blob -> {
                       if (!present.contains(blob.digest())
                           || !hasCopy(blob.digest(), blob.size())) {
@@ -169,10 +180,11 @@ final class SqlBlobs implements BlobStore {
   }
 
   /**
-   * Whether a copy is really there. A restored database has rows of objects that were deleted
-   * since, and new bytes must not be dropped in favour of those. So this distrusts each such copy.
+   * Returns whether a copy of the blob actually exists. A database restored from a backup may
+   * reference objects that have since been deleted. Such copies are marked as suspect, so that a
+   * new upload is not discarded as a duplicate.
    *
-   * @throws UncheckedIOException if the bucket cannot be asked
+   * @throws UncheckedIOException if the bucket is unavailable
    */
   private boolean hasCopy(Digest digest, long size) {
     boolean hasAny = false;
@@ -218,7 +230,7 @@ final class SqlBlobs implements BlobStore {
         }
       }
     } catch (IOException | RuntimeException failed) {
-      // No other writer can have seen a copy that is incomplete.
+      // Dropping an incomplete copy is safe, because no other writer can have seen it.
       var _ =
           database
               .writer()
@@ -247,7 +259,10 @@ final class SqlBlobs implements BlobStore {
     }
   }
 
-  /** Notes that a copy has the parts before an index, and spares it for another hour. */
+  /**
+   * Returns a write that extends a copy's protection from deletion by an hour, and marks the copy
+   * as complete if {@code end} reaches its number of parts.
+   */
   private Write extend(byte[] id, Blob blob, int end) {
     boolean isComplete = end >= partsOf(blob.size());
     return batch ->
@@ -298,7 +313,10 @@ final class SqlBlobs implements BlobStore {
         .with("part", part);
   }
 
-  /** It includes the digest and the part's index, so that a misplaced part is detected too. */
+  /**
+   * Computes a part's checksum. It covers the digest and the part's index, so that a misplaced part
+   * is detected too.
+   */
   static long checksum(Digest digest, int place, byte[] part) {
     return Columns.checksum(
         digest.toBytes(), ByteBuffer.allocate(Integer.BYTES).putInt(place).array(), part);
@@ -312,17 +330,20 @@ final class SqlBlobs implements BlobStore {
   private void requireAll(WriteBatch batch, List<Blob> blobs) throws SQLException {
     Set<Digest> present = lock(batch, "require", blobs, true);
     for (Blob blob : blobs) {
-      if (!present.contains(blob.digest()) && !isEarlier(blob.digest(), blob.size())) {
+      if (!present.contains(blob.digest()) && !isInFolder(blob.digest(), blob.size())) {
         throw BlobStore.missing(blob.digest());
       }
     }
   }
 
-  private boolean isEarlier(Digest digest, long size) {
-    return earlier != null && earlier.contains(digest, size);
+  private boolean isInFolder(Digest digest, long size) {
+    return folderBlobs != null && folderBlobs.contains(digest, size);
   }
 
-  /** Runs a statement that locks blobs against deletion, and returns those that are there. */
+  /**
+   * Runs a statement that locks blobs against deletion, and returns the digests of those that
+   * exist.
+   */
   private Set<Digest> lock(
       WriteBatch batch, String statement, List<Blob> blobs, boolean alsoInBucket)
       throws SQLException {
@@ -339,14 +360,14 @@ final class SqlBlobs implements BlobStore {
 
   @Override
   public boolean contains(Digest digest, long size) {
-    return isEarlier(digest, size)
+    return isInFolder(digest, size)
         || hasRows(database, sql.get("find_copies").with("digest", digest).with("size", size));
   }
 
   @Override
   public boolean isLost(Digest digest, long size) {
     try {
-      return !isEarlier(digest, size) && !hasCopy(digest, size);
+      return !isInFolder(digest, size) && !hasCopy(digest, size);
     } catch (UncheckedIOException | CompletionException outage) {
       return false;
     }
@@ -369,8 +390,8 @@ final class SqlBlobs implements BlobStore {
   }
 
   /**
-   * Reads a part from any copy that has it. A spare copy may be deleted while a reader waits for
-   * the bucket, so a blob is damaged only if no other copy is left.
+   * Reads and verifies a part, trying each copy in turn. A redundant copy may be deleted during a
+   * read from the bucket, so the blob counts as corrupt only if all copies fail.
    */
   private byte[] checkedPart(Digest digest, long size, int place) throws IOException {
     List<Digest> tried = new ArrayList<>();
@@ -380,13 +401,14 @@ final class SqlBlobs implements BlobStore {
       if (part.checksum() == checksum(digest, place, part.bytes().array())) {
         return part.bytes().array();
       }
-      // This does not wait, since the writer itself reads large lists of files.
+      // Do not wait for the write: this may be running on the writer thread, which reads large file
+      // lists.
       Sql drop = sql.get(found.inRow() == null ? "distrust_copy" : "drop_copy");
       Digest id = found.copy();
       var _ = database.writer().submit(batch -> batch.add(drop.with("id", id).with("complete", 1)));
     }
-    if (tried.isEmpty() && isEarlier(digest, size)) {
-      return part(new Blob(requireNonNull(earlier).open(digest, size), digest), place);
+    if (tried.isEmpty() && isInFolder(digest, size)) {
+      return part(new Blob(requireNonNull(folderBlobs).open(digest, size), digest), place);
     }
     if (tried.isEmpty()) {
       throw new DamagedDataException("the file " + digest + " is missing");
@@ -414,7 +436,7 @@ final class SqlBlobs implements BlobStore {
   private Bucket requireBucket() throws IOException {
     if (bucket == null) {
       throw new IOException(
-          "the file is in a bucket, and grapevine.storage.bucket is not set here");
+          "the file is in a bucket, and grapevine.storage.bucket is not set on this peer");
     }
     return bucket;
   }
@@ -433,14 +455,14 @@ final class SqlBlobs implements BlobStore {
 
   @Override
   public Optional<Path> blockingBackup() {
-    return Optional.ofNullable(earlier).flatMap(FolderBlobs::blockingBackup);
+    return Optional.ofNullable(folderBlobs).flatMap(FolderBlobs::blockingBackup);
   }
 
   @Override
   public void mayBeUnused(WriteBatch batch, List<Digest> digests) throws SQLException {
     batch.execute(sql.get("make_due").with("digests", digests));
-    if (earlier != null) {
-      earlier.mayBeUnused(batch, digests);
+    if (folderBlobs != null) {
+      folderBlobs.mayBeUnused(batch, digests);
     }
   }
 
@@ -448,16 +470,17 @@ final class SqlBlobs implements BlobStore {
   public void deleteUnused(BooleanSupplier mayContinue) {
     List<Digest> due = due();
     List<Copy> unused = unusedAmong(due);
-    if (earlier == null) {
+    if (folderBlobs == null) {
       Orphans leftBehind = database.folder().orphans();
       do {
         leftBehind.next().forEach(database.folder()::deleteUnlessPinned);
       } while (leftBehind.hasNext());
-    } else if (!earlier.deleteUnlessBackupRuns(mayContinue, !unused.isEmpty())) {
+    } else if (!folderBlobs.deleteUnlessBackupRuns(mayContinue, !unused.isEmpty())) {
       return;
     }
     delete(unused, mayContinue);
-    // The same blobs come again if they cannot be deleted now, as in an outage of the bucket.
+    // Stop if the same blobs are returned again, which happens when they cannot be deleted, as
+    // during a bucket outage.
     for (List<Digest> before = List.of();
         due.size() == BLOBS_PER_WRITE && !due.equals(before) && mayContinue.getAsBoolean(); ) {
       before = due;
@@ -476,9 +499,12 @@ final class SqlBlobs implements BlobStore {
         .list();
   }
 
-  /** Returns the unused copies of these blobs, and notes that the others need no further look. */
+  /**
+   * Returns the unused copies of the given blobs, and removes the other copies from the deletion
+   * candidates.
+   */
   private List<Copy> unusedAmong(List<Digest> due) {
-    GroupWriter.Call<List<Copy>> look =
+    GroupWriter.Call<List<Copy>> findUnused =
         batch -> {
           if (!StoreLock.BLOBS.tryAcquire(batch)) {
             return List.of();
@@ -487,7 +513,7 @@ final class SqlBlobs implements BlobStore {
           batch.execute(sql.get("make_unused_due").with("digests", due));
           return batch.query(sql.get("unused_copies").with("digests", due), Copy::of);
         };
-    return due.isEmpty() ? List.of() : await(database.writer().call(look));
+    return due.isEmpty() ? List.of() : await(database.writer().call(findUnused));
   }
 
   private void delete(List<Copy> unused, BooleanSupplier mayContinue) {
@@ -497,7 +523,7 @@ final class SqlBlobs implements BlobStore {
     unused.stream()
         .filter(Copy::isInBucket)
         .takeWhile(_ -> mayContinue.getAsBoolean())
-        .gather(Gatherers.mapConcurrent(COPIES_AT_ONCE, this::deleteObjects))
+        .gather(Gatherers.mapConcurrent(MAX_CONCURRENT_COPIES, this::deleteObjects))
         .forEach(_ -> {});
   }
 
@@ -522,18 +548,23 @@ final class SqlBlobs implements BlobStore {
     }
   }
 
-  /** Hides a copy from readers and writers if it is still unused, and returns whether it was. */
+  /**
+   * Marks a copy as deleted if it is still unused, and returns whether it was marked. The mark
+   * hides the copy from readers and writers.
+   */
   private boolean drop(WriteBatch batch, Copy copy) throws SQLException {
     Digest id = copy.id();
-    // A write that names the blob locks its row too. The look at the uses is a second statement,
-    // since only that sees what such a write has committed meanwhile.
+    // A write that references the blob locks the same row. Check for references in a second
+    // statement, because the locking statement's snapshot would miss a reference that was committed
+    // just before the lock was acquired.
     return StoreLock.BLOBS.tryAcquire(batch)
         && batch.exists(sql.get("lock_copy").with("id", id))
         && batch.execute(sql.get("drop_if_unused").with("id", id)) > 0;
   }
 
   /**
-   * Deletes the parts before an index if the copy is still unused. Returns whether more are to go.
+   * Deletes the parts before index {@code end} if the copy is still unused. Returns whether more
+   * parts remain.
    */
   private boolean deleteParts(WriteBatch batch, Copy copy, int end) throws SQLException {
     Digest id = copy.id();
@@ -546,6 +577,6 @@ final class SqlBlobs implements BlobStore {
   }
 
   private static <T> T await(CompletableFuture<T> write) {
-    return write.orTimeout(WRITE_LIMIT.toSeconds(), TimeUnit.SECONDS).join();
+    return write.orTimeout(WRITE_TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
   }
 }

@@ -9,15 +9,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Turns the SQL that is written once for both databases into the statements of one store. Safe for
- * use by many threads.
+ * Translates portable SQL templates into statements for one store's dialect and schema.
+ * Thread-safe.
  *
  * <p>Parameters have names, as in {@code WHERE id = :id}. Each table is written as <code>
- * ${schema}.jobs</code>. PostgreSQL's search path would save that, but it is state of a session,
- * which a pooler such as PgBouncer does not keep.
+ * ${schema}.jobs</code>. PostgreSQL's search path is not used because it is session state, which a
+ * pooler such as PgBouncer does not preserve.
  *
  * <p>Any other <code>${name}</code> is one of the {@linkplain Dialect#placeholders dialect's
- * placeholders}. With an argument, as in <code>${anyOf :ids}</code>, it stands for {@link
+ * placeholders}. With an argument, as in <code>${anyOf :ids}</code>, it is expanded by {@link
  * Dialect#anyOf}, {@link Dialect#idTable}, {@link Dialect#rows}, {@link Dialect#in} or {@link
  * Dialect#equalTo}. A query that begins with <code>${forEach ...}</code> is passed to {@link
  * Dialect#forEach}.
@@ -26,14 +26,17 @@ final class SqlParser {
   private static final Pattern INNERMOST = Pattern.compile("\\$\\{(\\w+)\\s*([^{}]*)}");
   private static final Pattern FOR_EACH = Pattern.compile("(?s)\\$\\{forEach ([^}]+)}\\s*(.*)");
 
-  /** Lists build their conditions, so the number of different statements has no small limit. */
+  /**
+   * Maximum number of cached statements. A bound is needed because list queries build their WHERE
+   * clauses dynamically.
+   */
   private static final int MAX_CACHED = 1_000;
 
   private final Dialect dialect;
   private final String schema;
   private final Map<String, Sql> parsed = Collections.synchronizedMap(new BoundedMap<>(MAX_CACHED));
 
-  /** The name of the schema must need no escaping. SQLite calls its own {@code main}. */
+  /** Creates a parser. The schema name must not require escaping, and is {@code main} on SQLite. */
   SqlParser(Dialect dialect, String schema) {
     this.dialect = dialect;
     this.schema = schema;
@@ -48,10 +51,10 @@ final class SqlParser {
   }
 
   Sql parse(String source) {
-    return parsed.computeIfAbsent(source, this::parseAnew);
+    return parsed.computeIfAbsent(source, this::parseUncached);
   }
 
-  private Sql parseAnew(String source) {
+  private Sql parseUncached(String source) {
     Matcher loop = FOR_EACH.matcher(source);
     boolean isLoop = loop.matches();
     String text = isLoop ? dialect.forEach(loop.group(1), loop.group(2)) : source;
@@ -59,7 +62,7 @@ final class SqlParser {
     return Sql.parse(resolve(text).strip(), dialect, hasRows && dialect == Dialect.POSTGRESQL);
   }
 
-  /** Fills in the placeholders of a text. */
+  /** Resolves all placeholders in the given SQL, recursively. */
   String resolve(String text) {
     String resolved =
         INNERMOST

@@ -1,6 +1,6 @@
 package io.grapevine.storage.sql;
 
-import io.grapevine.files.DiskRoom;
+import io.grapevine.files.DiskSpace;
 import io.grapevine.files.PrivateFiles;
 import io.grapevine.files.TemporaryFolders;
 import java.io.File;
@@ -26,7 +26,10 @@ import org.sqlite.SQLiteOpenMode;
 import org.sqlite.util.LibraryLoaderUtil;
 import org.sqlite.util.OSInfo;
 
-/** Connections to an SQLite file, whose write-ahead log lets readers run beside the writer. */
+/**
+ * Creates connections to an SQLite file in WAL mode, which lets readers run concurrently with the
+ * writer.
+ */
 public final class SqliteFile {
   static final String URL = "jdbc:sqlite:";
   private static final String LIBRARY_DIRECTORY = "org.sqlite.tmpdir";
@@ -36,12 +39,15 @@ public final class SqliteFile {
   private static final int WAL_BYTES_KEPT = 64 << 20;
 
   /**
-   * The WAL size, in pages, that triggers a checkpoint. Many commits change the same pages, so rare
-   * checkpoints copy less in total.
+   * The WAL size, in pages, that triggers a checkpoint. Many commits change the same pages, so less
+   * frequent checkpoints copy less data in total.
    */
   private static final int MAX_WAL_PAGES = 10_000;
 
-  /** How long a truncation of the WAL waits for readers. A backup may read for minutes. */
+  /**
+   * How long a WAL truncation waits for readers. The wait is short because a backup may keep
+   * reading for minutes.
+   */
   private static final int TRUNCATION_BUSY_MILLIS = 10;
 
   private static boolean isLoaded;
@@ -49,15 +55,15 @@ public final class SqliteFile {
   private SqliteFile() {}
 
   /**
-   * The file of a URL. It is created if it does not exist.
+   * Returns the database file that a JDBC URL refers to, creating it if it does not exist.
    *
-   * @throws StoreException if that fails
+   * @throws StoreException if the URL is invalid or the file cannot be created
    */
   static Path of(String url) {
     String name = url.substring(URL.length());
     if (name.isBlank() || name.startsWith(":") || name.contains("?")) {
       throw new StoreException(
-          "grapevine.storage.url is '%s'; a file is named like jdbc:sqlite:data/grapevine.db"
+          "grapevine.storage.url is '%s'; expected a file URL such as jdbc:sqlite:data/grapevine.db"
               .formatted(url));
     }
     try {
@@ -81,7 +87,8 @@ public final class SqliteFile {
   }
 
   /**
-   * Locks the store, until the channel is closed or this process ends in any way.
+   * Acquires an exclusive lock on the store, which is held until the channel is closed or this
+   * process exits.
    *
    * @throws StoreException if this or another process has the lock
    */
@@ -99,7 +106,7 @@ public final class SqliteFile {
       }
       channel.close();
       throw new StoreException(
-          "The store %s is used by another peer. Stop that one, or start this one in another directory."
+          "The store %s is in use by another peer. Stop that peer, or start this peer in another directory."
               .formatted(file));
     } catch (IOException unusable) {
       throw new StoreException(
@@ -122,8 +129,8 @@ public final class SqliteFile {
   }
 
   /**
-   * Loads the native library. The driver unpacks it into the directory for temporary files. Where
-   * that directory forbids execution, as in many containers, it is unpacked beside the database.
+   * Loads the native library. The driver extracts it to the temporary directory. If that is mounted
+   * noexec, as in many containers, the library is extracted next to the database instead.
    */
   private static synchronized void loadLibrary(Path file) throws SQLException {
     if (isLoaded) {
@@ -139,12 +146,13 @@ public final class SqliteFile {
         throw new SQLException("the native library of SQLite cannot be loaded", refused);
       }
       LOG.info(
-          "The directory for temporary files forbids execution; SQLite is unpacked into {}",
+          "SQLite's native library cannot be loaded from the temporary directory (possibly mounted"
+              + " noexec); extracting it to {}",
           beside);
       loadLibraryIn(beside);
     } finally {
       if (chosen == null) {
-        // The properties belong to the application.
+        // Leave the application's system properties as they were.
         System.clearProperty(LIBRARY_DIRECTORY);
       }
     }
@@ -156,30 +164,33 @@ public final class SqliteFile {
       isLoaded = SQLiteJDBCLoader.initialize();
     } catch (Exception refused) {
       throw new SQLException(
-          ("SQLite's native library cannot be loaded in %s. Name a directory from which programs"
-                  + " may run with -D%s=DIRECTORY.")
+          ("SQLite's native library cannot be loaded in %s. Specify a directory that allows"
+                  + " execution with -D%s=DIRECTORY.")
               .formatted(directory, LIBRARY_DIRECTORY),
           refused);
     }
   }
 
   /**
-   * Explains a native library that failed to load.
+   * Checks that the driver bundles a native library for this platform.
    *
-   * @throws StoreException if there is none for this platform
+   * @throws StoreException if it does not
    */
   private static void requireSupportedPlatform() {
     String folder = LibraryLoaderUtil.getNativeLibResourcePath();
     String name = LibraryLoaderUtil.getNativeLibName();
     if (!LibraryLoaderUtil.hasNativeLib(folder, name)) {
       throw new StoreException(
-          ("The driver has no SQLite library for %s. Build one and give Java its folder with"
+          ("The driver has no SQLite library for %s. Build one and specify its folder with"
                   + " -Dorg.sqlite.lib.path=FOLDER, or set grapevine.storage.url to PostgreSQL.")
               .formatted(OSInfo.getNativeLibFolderPathForCurrentOS()));
     }
   }
 
-  /** Warns if a file that is no longer the store still has work. It is only read. */
+  /**
+   * Logs a warning if a previously used SQLite file still contains unfinished jobs or schedules.
+   * The file is opened read-only.
+   */
   public static void warnIfLeftBehind(Path file) {
     String count =
         "SELECT count(*) AS job_count, (SELECT count(*) FROM main.schedules) AS schedule_count"
@@ -193,9 +204,9 @@ public final class SqliteFile {
           ResultSet row = statement.executeQuery(count)) {
         if (row.next() && row.getLong("job_count") + row.getLong("schedule_count") > 0) {
           LOG.warn(
-              "The SQLite file {} still has work that does not run on PostgreSQL (unfinished jobs:"
-                  + " {}, schedules: {}). Start a peer on that file to finish it, or submit it"
-                  + " again and delete the file.",
+              "The SQLite file {} still has work that will not run on PostgreSQL (unfinished jobs:"
+                  + " {}, schedules: {}). Start a peer on that file to finish the work, or submit"
+                  + " the work again and delete the file.",
               file,
               row.getLong("job_count"),
               row.getLong("schedule_count"));
@@ -223,7 +234,7 @@ public final class SqliteFile {
   /** Opens a connection for the writer. */
   static Connection connect(DataSource writing) throws SQLException {
     Connection connection = writing.getConnection();
-    // The driver that Spring Boot 4.0 chooses has no setting for this.
+    // The driver version managed by Spring Boot 4.0 has no configuration option for this pragma.
     try (Statement statement = connection.createStatement()) {
       statement.execute("PRAGMA wal_autocheckpoint = " + MAX_WAL_PAGES);
       return connection;
@@ -234,13 +245,12 @@ public final class SqliteFile {
   }
 
   /**
-   * Checkpoints and truncates the write-ahead log if it is too large for a disk that is nearly
-   * full.
+   * Checkpoints and truncates the write-ahead log if it is too large for the remaining disk space.
    */
   static void truncateWalIfLarge(String file, Connection writer) throws SQLException {
     File log = new File(file + "-wal");
-    DiskRoom disk = new DiskRoom(log.getUsableSpace(), log.getTotalSpace());
-    // A file system that does not know its space reports a size of zero.
+    DiskSpace disk = new DiskSpace(log.getUsableSpace(), log.getTotalSpace());
+    // Some file systems cannot report their capacity, and return zero.
     if (log.length() <= disk.forWal() || disk.total() == 0) {
       return;
     }
@@ -251,8 +261,8 @@ public final class SqliteFile {
       try (Statement checkpoint = writer.createStatement()) {
         checkpoint.execute("PRAGMA wal_checkpoint(TRUNCATE)");
       } catch (SQLException _) {
-        // The disk is too full even for this. The connection is sound, and the next commit tries
-        // again.
+        // The disk is too full even for a checkpoint. The connection is still usable, so retry
+        // after the next commit.
       }
       statement.execute("PRAGMA busy_timeout = " + BUSY_MILLIS);
     }
@@ -269,15 +279,15 @@ public final class SqliteFile {
     SQLiteConfig config = new SQLiteConfig();
     config.setJournalMode(SQLiteConfig.JournalMode.WAL);
     config.setSynchronous(SQLiteConfig.SynchronousMode.FULL);
-    // On macOS, a plain fsync leaves the bytes in the cache of the drive.
+    // On macOS, a plain fsync does not flush the drive's write cache.
     config.enableFullSync(true);
     config.setTransactionMode(SQLiteConfig.TransactionMode.IMMEDIATE);
     config.setBusyTimeout(BUSY_MILLIS);
     config.setJournalSizeLimit(WAL_BYTES_KEPT);
     config.setCacheSize(-CACHE_KIBIBYTES);
     config.setTempStore(SQLiteConfig.TempStore.MEMORY);
-    // If a cleaner of temporary files has deleted the file, the open connections still work. A new
-    // one must fail, or it would create an empty database.
+    // If a temp file cleaner has deleted the file, open connections keep working. New connections
+    // must fail rather than create an empty database.
     config.resetOpenMode(SQLiteOpenMode.CREATE);
     return config;
   }

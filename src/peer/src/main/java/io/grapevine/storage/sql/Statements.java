@@ -16,14 +16,14 @@ import java.util.stream.Stream;
 /**
  * The named statements of an SQL file, in the notation of {@link SqlParser}. A line {@code -- name:
  * lock_lane} begins a statement, and other lines that begin with {@code --} are comments. <code>
- * ${lock_lane}</code> then stands for its text in later statements.
+ * ${lock_lane}</code> includes that statement's SQL in a later statement.
  */
 public final class Statements {
   private static final Pattern REFERENCE = Pattern.compile("\\$\\{(\\w+)}");
 
   private final Map<String, Sql> statements = new HashMap<>();
 
-  /** Reads a file that lies beside a class. */
+  /** Loads the statements from a resource file in the package of the given class. */
   Statements(Class<?> owner, String file, SqlParser parser) {
     Map<String, String> sources = new HashMap<>();
     for (String section : sections(owner, file)) {

@@ -6,7 +6,7 @@ import java.sql.SQLException;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The store failed. The message is a sentence for an operator. */
+/** Signals a storage failure. The message is intended for operators. */
 public final class StoreException extends RuntimeException {
   private static final int MAX_REASON = 300;
 
@@ -25,13 +25,14 @@ public final class StoreException extends RuntimeException {
     this(StoreFault.UNAVAILABLE, message, null);
   }
 
-  /** What clients are told. */
+  /** Returns the fault that is reported to clients. */
   public StoreFault fault() {
     return fault;
   }
 
   /**
-   * What clients are told of an error from either driver. An application may lack SQLite's classes.
+   * Maps an error from either JDBC driver to the fault that is reported to clients. It compares
+   * class names, because the SQLite driver may not be on the class path.
    */
   public static StoreFault faultOf(Throwable error) {
     return error instanceof SQLException failure
@@ -53,7 +54,7 @@ public final class StoreException extends RuntimeException {
     String reason = message.strip().replaceAll("\\s+", " ");
     if (cause instanceof UnknownHostException) {
       // This exception's message is only the host name.
-      reason = "there is no host " + reason;
+      reason = "unknown host " + reason;
     }
     if (reason.length() > MAX_REASON) {
       return reason.substring(0, MAX_REASON) + "…";
@@ -61,14 +62,15 @@ public final class StoreException extends RuntimeException {
     return reason.endsWith(".") ? reason : reason + ".";
   }
 
-  /** Whether the server is out of reach, starting or busy, so that waiting may help. */
+  /**
+   * Returns whether the server is unreachable, starting up or busy, so that a later retry may
+   * succeed.
+   */
   public boolean isTransient() {
     return hasState("0800[136]|57P0[123]|53300|55P03|40...");
   }
 
-  /**
-   * Whether the server has rejected the data itself, so that it would reject the same write again.
-   */
+  /** Whether the server rejected the write because of its data, so that a retry would fail too. */
   public boolean isRejection() {
     return hasState("(22|23|54|P0)...");
   }

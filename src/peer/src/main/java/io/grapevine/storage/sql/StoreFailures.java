@@ -26,7 +26,7 @@ public final class StoreFailures {
       case StoreAccessException own -> own;
       case IllegalStateException misuse -> misuse;
       case TimeoutException late ->
-          new StoreAccessException(StoreFault.SLOW, "the store does not answer", late);
+          new StoreAccessException(StoreFault.SLOW, "the store is not responding", late);
       case StoreException failed ->
           new StoreAccessException(failed.fault(), String.valueOf(failed.getMessage()), failed);
       case Throwable other -> new StoreAccessException(String.valueOf(other.getMessage()), other);
@@ -46,7 +46,7 @@ public final class StoreFailures {
     }
   }
 
-  /** Runs work that reads the store, or waits for its writes. */
+  /** Runs an action that reads the store or waits for writes, and translates its failures. */
   public static void run(Runnable work) {
     try {
       read(
@@ -60,7 +60,7 @@ public final class StoreFailures {
   }
 
   /**
-   * Waits for a write. After the limit the write goes on, but the caller no longer waits.
+   * Waits for a write, up to the given timeout. A timeout does not cancel the write.
    *
    * @throws StoreAccessException if it has failed, or is not durable in time
    */
@@ -72,7 +72,7 @@ public final class StoreFailures {
     }
   }
 
-  /** Waits for a write, however long it takes. */
+  /** Waits for a write, without a timeout. */
   public static <T> T join(CompletableFuture<T> write) {
     try {
       return write.join();

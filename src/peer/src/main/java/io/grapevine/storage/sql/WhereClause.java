@@ -22,26 +22,29 @@ public final class WhereClause {
     return and(condition, Map.of(name, value));
   }
 
-  /** Adds a condition. Its parameters are its own, so another one may use the same names. */
+  /**
+   * Adds a condition. Its parameter names are made unique, so other conditions may use the same
+   * names.
+   */
   public WhereClause and(String condition, Map<String, ?> itsValues) {
     String suffix = "_" + conditions.size();
     itsValues.forEach((name, value) -> values.put(name + suffix, value));
     return and(condition.replaceAll(":\\w+", "$0" + suffix));
   }
 
-  /** Adds a condition, unless its value is absent. */
+  /** Adds a condition, unless the value is null. */
   public WhereClause andIfPresent(String condition, String name, @Nullable Object value) {
     return value == null ? this : and(condition, name, value);
   }
 
-  /** Requires that a column has one of these values, of which there must be at least one. */
+  /** Adds an IN condition. {@code choices} must not be empty. */
   public WhereClause andIn(String column, Collection<?> choices) {
     Map<String, Object> named = new LinkedHashMap<>();
     choices.forEach(choice -> named.put(column + named.size(), choice));
     return and(column + " IN (:" + String.join(", :", named.keySet()) + ")", named);
   }
 
-  /** Gives the values to a statement that contains this clause. */
+  /** Binds this clause's parameter values to a statement that contains the clause. */
   public Sql bind(Sql statement) {
     Sql bound = statement;
     for (Map.Entry<String, Object> value : values.entrySet()) {
@@ -50,7 +53,7 @@ public final class WhereClause {
     return bound;
   }
 
-  /** SQL, with a space on either side. */
+  /** Returns the clause as SQL, with a leading and a trailing space. */
   @Override
   public String toString() {
     return " WHERE " + String.join(" AND ", conditions) + " ";

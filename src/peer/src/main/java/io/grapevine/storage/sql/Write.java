@@ -6,19 +6,22 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** One atomic change. It may be carried out more than once; see the description of the package. */
+/**
+ * An atomic change to the database. It may be executed more than once; see the package
+ * documentation.
+ */
 @FunctionalInterface
 public interface Write {
   /**
-   * Adds the rows of this change, on the writer's thread.
+   * Adds this change's statements to the batch. Called on the writer thread.
    *
-   * @throws SQLException if the database does not accept them
+   * @throws SQLException if the database rejects a statement
    */
   void addTo(WriteBatch batch) throws SQLException;
 
   /**
-   * Guards a change that is not idempotent, such as adding to a sum. It leaves a mark in its
-   * transaction, and does nothing if a commit whose result was unknown has left that mark already.
+   * Makes a non-idempotent write, such as an increment, safe to retry. It inserts a marker row in
+   * the same transaction, and skips the write if an earlier commit has already stored that marker.
    */
   static Write once(InstantSource clock, Write write) {
     long at = clock.millis();
@@ -41,7 +44,7 @@ public interface Write {
     };
   }
 
-  /** Several changes as one. */
+  /** Combines several writes into one. */
   static Write all(List<Write> writes) {
     return batch -> {
       for (Write write : writes) {

@@ -19,8 +19,9 @@ import org.springframework.jdbc.core.RowMapper;
 import org.springframework.jdbc.core.RowMapperResultSetExtractor;
 
 /**
- * The rows of one group of writes. All rows of one statement go to the database together.
- * Statements stay prepared as long as the connection lasts, so their texts must be constant.
+ * Collects the statements of one group commit. All rows for the same statement are sent to the
+ * database together. Prepared statements are cached for the lifetime of the connection, so their
+ * SQL must be constant.
  */
 public final class WriteBatch {
   private static final int MAX_DEFERRED = 3;
@@ -39,7 +40,7 @@ public final class WriteBatch {
 
   private final SequencedMap<ListWrite<?>, Gathered<?>> gathered = new LinkedHashMap<>();
 
-  /** A change that needs as few round trips for a list of items as for one. */
+  /** A bulk write, whose number of round trips does not depend on the number of items. */
   @FunctionalInterface
   public interface ListWrite<T> {
     void addTo(WriteBatch batch, List<T> items) throws SQLException;
@@ -51,7 +52,7 @@ public final class WriteBatch {
     }
   }
 
-  /** The queries that travel with the next statement. */
+  /** The queries that will be sent together with the next statement. */
   private final List<Deferred> deferred = new ArrayList<>();
 
   private boolean isPipelined;
@@ -63,7 +64,10 @@ public final class WriteBatch {
     this.parser = parser;
   }
 
-  /** Like {@link Database#sql}, for the classes that a database is made of. */
+  /**
+   * Like {@link Database#sql}, for classes in this package that have no reference to the {@code
+   * Database}.
+   */
   Sql sql(String source) {
     return parser.parse(source);
   }
@@ -73,16 +77,16 @@ public final class WriteBatch {
   }
 
   /**
-   * Lets {@link #defer} save round trips. The driver has to accept several statements in one, as
-   * PostgreSQL's does.
+   * Enables pipelining of {@linkplain #defer deferred} queries. The driver must support
+   * multi-statement SQL, as PostgreSQL's does.
    */
   void pipeline() {
     isPipelined = true;
   }
 
   /**
-   * Runs a query before the next statement, and in the same round trip. It runs only once for a
-   * group.
+   * Queues a query to run just before the next statement, in the same round trip. The same query
+   * runs only once per group.
    *
    * @param ifEmpty a callback that runs if there is no row, and may throw to roll the transaction
    *     back
@@ -90,7 +94,8 @@ public final class WriteBatch {
   public void defer(Sql sql, Runnable ifEmpty) throws SQLException {
     if (confirmed.add(List.of(sql.text(), sql.values()))) {
       deferred.add(new Deferred(sql, ifEmpty));
-      // Each combination of statements stays prepared, so there must be few.
+      // Limit the number of deferred queries, because each combination of them is cached as a
+      // separate prepared statement.
       if (!isPipelined || deferred.size() > MAX_DEFERRED) {
         sendDeferred();
       }
@@ -127,8 +132,8 @@ public final class WriteBatch {
   }
 
   /**
-   * Whether a query returns a row. It runs now, before any row of this group is sent, and a
-   * positive answer is cached for the rest of the group.
+   * Returns whether a query finds a row. The query runs immediately, before any batched rows are
+   * sent. A positive answer is cached for the rest of the group.
    */
   public boolean exists(Sql sql) throws SQLException {
     List<Object> question = List.of(sql.text(), sql.values());
@@ -138,7 +143,7 @@ public final class WriteBatch {
     return confirmed.contains(question);
   }
 
-  /** Runs a statement that returns rows now, before any row of this group is sent. */
+  /** Runs a query immediately, before any batched rows are sent. */
   public <T> List<T> query(Sql sql, RowMapper<T> mapper) throws SQLException {
     return read(run(List.of(sql)), mapper);
   }
@@ -149,14 +154,14 @@ public final class WriteBatch {
     }
   }
 
-  /** Runs a change now, before any row of this group is sent. Returns how many rows it changed. */
+  /** Executes an update immediately, before any batched rows are sent. Returns the update count. */
   public int execute(Sql sql) throws SQLException {
     return run(List.of(sql)).getUpdateCount();
   }
 
   /**
-   * Like {@link #query}, for a statement with {@link Dialect#rows} or {@link Dialect#forEach}. All
-   * rows take one round trip to PostgreSQL.
+   * Like {@link #query}, for a statement with {@link Dialect#rows} or {@link Dialect#forEach}. On
+   * PostgreSQL, all rows are sent in a single round trip.
    */
   public <T> List<T> queryAll(List<Sql> rows, RowMapper<T> mapper) throws SQLException {
     if (!rows.isEmpty() && rows.getFirst().takesColumns()) {
@@ -180,7 +185,7 @@ public final class WriteBatch {
     return statement.executeBatch();
   }
 
-  /** Runs the rows of one change now. All take one round trip. */
+  /** Executes one statement for all given rows immediately, in a single round trip. */
   public void executeAll(List<Sql> rows) throws SQLException {
     if (rows.isEmpty()) {
       return;
@@ -193,8 +198,8 @@ public final class WriteBatch {
   }
 
   /**
-   * Collects the items of all writes of this group, and passes them on together before the rows are
-   * sent.
+   * Adds an item to a bulk write. The bulk write runs once per group with all collected items,
+   * before the batched rows are sent.
    */
   @SuppressWarnings("unchecked") // each entry has the type of its key
   public <T> void gather(ListWrite<T> write, T item) {
@@ -213,8 +218,8 @@ public final class WriteBatch {
   }
 
   /**
-   * Runs a statement behind the deferred queries. It has one row of values, unless it takes
-   * columns.
+   * Sends the deferred queries and a statement in one round trip. {@code rows} has a single
+   * element, unless the statement takes its parameters as arrays.
    */
   private PreparedStatement run(List<Sql> rows) throws SQLException {
     String text = textOf(rows);
@@ -247,12 +252,18 @@ public final class WriteBatch {
     return statement;
   }
 
-  /** Runs statements after all writes of this group have read, and before its rows are sent. */
+  /**
+   * Schedules statements to run after all writes of this group have done their reads, and before
+   * the batched rows are sent.
+   */
   public void beforeRows(Write statements) {
     gather((batch, _) -> statements.addTo(batch), statements);
   }
 
-  /** Runs queries after all rows of this group were sent, and only once if they are added again. */
+  /**
+   * Schedules queries to run after all rows of this group have been sent. Adding the same instance
+   * again has no effect.
+   */
   public void afterRows(Write queries) {
     afterRows.add(queries);
   }
@@ -264,7 +275,7 @@ public final class WriteBatch {
 
   /** Sends all INSERTs, then all UPDATEs, then all DELETEs. */
   void send() throws SQLException {
-    // A list may gather the items of a further one.
+    // A bulk write may add items to another bulk write.
     while (!gathered.isEmpty()) {
       gathered.pollFirstEntry().getValue().addTo(this);
     }
@@ -282,8 +293,8 @@ public final class WriteBatch {
   }
 
   /**
-   * Like {@link #send}, but the first inserts, such as the two rows of a job, share one round trip.
-   * For a lone write, which shares its round trips with no other.
+   * Like {@link #send}, but pipelines the leading inserts, such as a job's two rows, in one round
+   * trip. Intended for a single write outside a group commit.
    */
   void sendAlone() throws SQLException {
     List<Batch> inserts =
@@ -314,7 +325,7 @@ public final class WriteBatch {
     }
   }
 
-  /** Removes all rows, for the next group. */
+  /** Resets this batch for the next group. */
   void clear() throws SQLException {
     for (Batch batch : used) {
       batch.clear();
@@ -330,7 +341,7 @@ public final class WriteBatch {
     if (!VERBS.contains(sql.verb())) {
       throw new IllegalArgumentException("not an INSERT, UPDATE or DELETE: " + sql);
     }
-    // A missing value fails here, where the stack trace still shows the write.
+    // Check for unbound parameters now, while the stack trace still identifies the write.
     var _ = sql.values();
     Batch batch = batches.computeIfAbsent(sql.text(), _ -> new Batch(sql));
     used.add(batch);
@@ -347,7 +358,7 @@ public final class WriteBatch {
         case Long number -> statement.setLong(offset + i + 1, number);
         case Integer number -> statement.setInt(offset + i + 1, number);
         case Object other ->
-            throw new IllegalArgumentException("a column cannot hold a " + other.getClass());
+            throw new IllegalArgumentException("unsupported parameter type: " + other.getClass());
       }
     }
   }
@@ -356,7 +367,7 @@ public final class WriteBatch {
     String text = rows.getFirst().text();
     for (Sql row : rows) {
       if (!row.text().equals(text)) {
-        throw new IllegalArgumentException("these are rows of different statements: " + rows);
+        throw new IllegalArgumentException("rows belong to different statements: " + rows);
       }
     }
     return text;
@@ -366,7 +377,7 @@ public final class WriteBatch {
       throws SQLException {
     List<List<@Nullable Object>> values = rows.stream().map(Sql::values).toList();
     for (int column = 0; column < values.getFirst().size(); column++) {
-      // A column of nulls needs no array, since unnest fills up the shorter ones.
+      // An all-null column needs no array, because unnest pads shorter arrays with nulls.
       Object array = null;
       for (int row = 0; row < rows.size(); row++) {
         Object value = values.get(row).get(column);
@@ -399,7 +410,8 @@ public final class WriteBatch {
     void send() throws SQLException {
       if (takesColumns) {
         PreparedStatement statement = run(rows);
-        // The writer finds out which write is at fault by repeating each one alone.
+        // If this check fails, the writer identifies the faulty write by retrying each write
+        // separately.
         check(0, statement.getUpdateCount() == rows.size());
         statement.clearParameters();
         return;

@@ -4,9 +4,9 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Log lines for failing writes: one when they begin to fail and one when they succeed again. Near a
- * full disk small writes succeed between large ones that fail, so the second line needs a while
- * without a failure.
+ * Limits the logging of write failures to one line when the failures begin and one on recovery. On
+ * a nearly full disk, small writes succeed while large ones fail, so recovery is logged only after
+ * a period without failures.
  */
 final class WriteFailureLog {
   /** Time without a failure before the recovery is logged. */
@@ -26,18 +26,18 @@ final class WriteFailureLog {
   }
 
   /**
-   * Writes failed because the store does not work.
+   * Records writes that failed because the store is unavailable.
    *
    * @param nanos the current time in nanoseconds
    * @return the line to log, if any
    */
   @Nullable String failed(int writes, String why, long nanos) {
-    boolean isNews = !isFailing || (hasSucceeded && isQuiet(nanos));
-    failures = isNews ? writes : failures + writes;
+    boolean isNewOutage = !isFailing || (hasSucceeded && isQuiet(nanos));
+    failures = isNewOutage ? writes : failures + writes;
     failedAt = nanos;
     hasSucceeded = false;
     isFailing = true;
-    return isNews ? "Writes fail: " + why : null;
+    return isNewOutage ? "Writes are failing: " + why : null;
   }
 
   /** Records a successful write, and returns the line to log if the store has recovered. */
@@ -47,7 +47,7 @@ final class WriteFailureLog {
       return null;
     }
     isFailing = false;
-    return "The store %s works again, after %s failed writes".formatted(store, failures);
+    return "The store %s is working again, after %s failed writes".formatted(store, failures);
   }
 
   private boolean isQuiet(long nanos) {

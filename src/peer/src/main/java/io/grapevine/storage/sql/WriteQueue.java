@@ -9,20 +9,23 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
-/** The queue of the writer, limited by number and by bytes. */
+/** The writer's queue, bounded by the number of writes and their total size. */
 final class WriteQueue {
-  /** Most writes in one transaction. */
+  /** Maximum number of writes per transaction. */
   static final int MAX_GROUP = 512;
 
-  /** A group that has this many bytes is complete. */
+  /** The size in bytes at which no more writes are added to a group. */
   static final long MAX_GROUP_BYTES = 8L << 20;
 
-  /** After a group of this size the next one waits a moment, so that it is large too. */
+  /**
+   * The group size that indicates high load. After such a group, the writer lingers briefly to
+   * collect more writes.
+   */
   static final int LARGE_GROUP = 8;
 
   /**
-   * How long the writer lingers after a large group. It is a fraction of a job's latency under
-   * load.
+   * How long the writer lingers after a large group. This is small compared to a job's latency
+   * under load.
    */
   private static final long GATHER_NANOS = 1_000_000;
 
@@ -35,7 +38,7 @@ final class WriteQueue {
   private final List<Waiting> urgent = new ArrayList<>();
   private long bytes;
 
-  /** The earliest time by {@link System#nanoTime} at which the delay of a waiting write ends. */
+  /** The earliest {@link System#nanoTime} at which a queued write's delay expires. */
   private long dueAt;
 
   private volatile boolean closed;
@@ -49,7 +52,7 @@ final class WriteQueue {
    * Adds a write.
    *
    * @param share the fraction of the queue, from 0 to 1, that may be full once this write is added
-   * @return false if there is no room
+   * @return false if the queue is full or closed
    */
   boolean offer(Waiting waiting, double share) {
     lock.lock();
@@ -78,8 +81,8 @@ final class WriteQueue {
   }
 
   /**
-   * Adds a write that overtakes all others, even if the queue is full. Returns false if it is
-   * closed.
+   * Adds a write ahead of all regular writes, even if the queue is full. Returns false if the queue
+   * is closed.
    */
   boolean offerUrgent(Waiting waiting) {
     lock.lock();
@@ -92,7 +95,7 @@ final class WriteQueue {
     }
   }
 
-  /** Removes the urgent writes, without waiting for any. */
+  /** Removes and returns the urgent writes. Does not wait if there are none. */
   List<Waiting> takeUrgent() {
     lock.lock();
     try {
@@ -105,8 +108,8 @@ final class WriteQueue {
   }
 
   /**
-   * Waits for the next group. It is returned as soon as the delay of one of its writes is over.
-   * Empty when the queue is closed and empty.
+   * Blocks until the next group is ready, which is as soon as the delay of any queued write has
+   * elapsed. Returns an empty list once the queue is closed and drained.
    *
    * @param underLoad whether the last group was large, so that the writer lingers for more writes
    */
@@ -165,7 +168,7 @@ final class WriteQueue {
     return closed;
   }
 
-  /** Refuses new writes. Those that wait can still be read. */
+  /** Stops accepting writes. Writes that are already queued can still be taken. */
   void close() {
     lock.lock();
     try {
@@ -182,7 +185,7 @@ final class WriteQueue {
    *
    * @param delay how long it may wait for other writes to share its commit
    * @param done a future that completes when it is durable
-   * @param since when it was submitted, by {@link System#nanoTime}
+   * @param since the {@link System#nanoTime} at which it was submitted
    */
   record Waiting(Write write, long size, Duration delay, CompletableFuture<Void> done, long since) {
     Waiting(Write write, long size, Duration delay, CompletableFuture<Void> done) {

@@ -16,18 +16,18 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Returns its payload unchanged. Four members of a JSON object control the run, to test fail-over,
- * cancellation and deadlines:
+ * Returns its payload unchanged. If the payload is a JSON object, four fields control the run, for
+ * testing fail-over, cancellation and deadlines:
  *
  * <ul>
- *   <li>{@code delay}: waits first, at most five minutes, with progress;
- *   <li>{@code failure}: {@code retryable} and {@code permanent} fail with such a {@link
- *       WorkFailedException}, {@code crash} with another exception, and {@code hang} waits until it
- *       is interrupted;
- *   <li>{@code failFirst}: only so many attempts fail, as {@code retryable} unless {@code failure}
- *       says otherwise. With 1, one worker fails and the next one delivers;
- *   <li>{@code failureRate}: share of the attempts that fail, 0 to 1, by default 1. It follows from
- *       the job's id and the attempt's number, so each attempt can have another outcome.
+ *   <li>{@code delay}: sleeps first for up to five minutes, reporting progress;
+ *   <li>{@code failure}: {@code retryable} and {@code permanent} throw the corresponding {@link
+ *       WorkFailedException}, {@code crash} throws another exception, and {@code hang} waits until
+ *       it is interrupted;
+ *   <li>{@code failFirst}: the number of initial attempts that fail, as {@code retryable} unless
+ *       {@code failure} says otherwise. With 1, one worker fails and the next one succeeds;
+ *   <li>{@code failureRate}: the probability that an attempt fails, from 0 to 1 (default 1). The
+ *       decision is seeded by the job id and attempt number, so it can differ between attempts.
  * </ul>
  */
 public final class EchoHandler implements WorkHandler {
@@ -40,7 +40,7 @@ public final class EchoHandler implements WorkHandler {
       """
       {
         "$schema": "https://json-schema.org/draft/2020-12/schema",
-        "description": "Any JSON. In an object, these members control the run.",
+        "description": "Any JSON. In an object, these fields control the run.",
         "properties": {
           "delay": {
             "description": "Time to wait first, such as 500ms, 30s or PT30S; at most 5m.",
@@ -55,13 +55,13 @@ public final class EchoHandler implements WorkHandler {
             "enum": ["retryable", "permanent", "crash", "hang"]
           },
           "failFirst": {
-            "description": "Only so many attempts fail. With 1, the job fails over once and succeeds.",
+            "description": "Number of initial attempts that fail. With 1, the job fails over once and succeeds.",
             "type": "integer",
             "minimum": 0,
             "maximum": 1000
           },
           "failureRate": {
-            "description": "Share of the attempts that fail in this way; 1 if absent.",
+            "description": "Fraction of the attempts that fail in this way; 1 if absent.",
             "type": "number",
             "minimum": 0,
             "maximum": 1
@@ -86,7 +86,7 @@ public final class EchoHandler implements WorkHandler {
 
   @Override
   public String description() {
-    return "Returns the payload unchanged, after a delay or with a failure if it asks for one.";
+    return "Returns the payload unchanged. The payload can request a delay or a failure.";
   }
 
   @Override
@@ -111,7 +111,7 @@ public final class EchoHandler implements WorkHandler {
 
   @Override
   public WorkResult run(WorkContext job) throws InterruptedException {
-    // Other members are skipped, since a payload may be large.
+    // Other fields are skipped, since a payload may be large.
     Map<String, String> options = JsonText.members(job.payload().bytes(), OPTIONS);
     sleep(job, options.get("delay"));
     if (fails(job.attempt(), options)) {
@@ -148,14 +148,14 @@ public final class EchoHandler implements WorkHandler {
   private static void fail(String failure) throws InterruptedException {
     switch (failure) {
       case "permanent" ->
-          throw WorkFailedException.permanent("the payload asks for a final failure");
-      case "crash" -> throw new IllegalStateException("the payload asks for a crash");
+          throw WorkFailedException.permanent("the payload requested a permanent failure");
+      case "crash" -> throw new IllegalStateException("the payload requested a crash");
       case "hang" -> Thread.sleep(Duration.ofDays(1));
-      default -> throw WorkFailedException.retryable("the payload asks for a failure");
+      default -> throw WorkFailedException.retryable("the payload requested a failure");
     }
   }
 
-  /** Decides pseudo-randomly whether an attempt fails. Every worker gets the same answer for it. */
+  /** Decides pseudo-randomly whether an attempt fails. The result is the same on every worker. */
   static boolean isUnlucky(AttemptId attempt, double rate) {
     long bits = attempt.job().value().getLeastSignificantBits() + attempt.number();
     return new SplittableRandom(bits).nextDouble() < rate;

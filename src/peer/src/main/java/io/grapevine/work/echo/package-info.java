@@ -1,4 +1,4 @@
-/** The built-in work type {@code echo}, for trying a network out. */
+/** The built-in work type {@code echo}, for testing a network. */
 @NullMarked
 package io.grapevine.work.echo;
 

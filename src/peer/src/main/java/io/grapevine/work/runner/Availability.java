@@ -13,8 +13,8 @@ import java.util.function.DoubleSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The times at which this machine accepts jobs. At other times it does not bid. Running jobs
- * continue, except in a {@link MachinePause}. Safe for use by many threads.
+ * Decides when this machine accepts jobs. While unavailable, it does not bid. Running jobs
+ * continue, except during a {@link MachinePause}. Thread-safe.
  */
 public final class Availability {
   /**
@@ -41,9 +41,9 @@ public final class Availability {
   /** A daily time range, which may span midnight. */
   public record Hours(LocalTime from, LocalTime until) {
     /**
-     * Reads {@code 22:00-07:00}; the end may be {@code 24:00}.
+     * Parses a range such as {@code 22:00-07:00}. The end may be {@code 24:00}.
      *
-     * @throws DateTimeException if the text has another form
+     * @throws DateTimeException if the text is not a valid range
      */
     public static Hours of(String text) {
       int dash = text.indexOf('-');
@@ -67,9 +67,9 @@ public final class Availability {
 
   /**
    * @param hours the working hours, or null for the whole day
-   * @param onlyWhenIdle whether the machine works only while other programs hardly use it
+   * @param onlyWhenIdle whether the machine works only while it is otherwise idle
    * @param clock a clock in the time zone of the hours
-   * @param loadByOthers the share of the processors that other processes use now, 0 to 1
+   * @param loadByOthers the current CPU usage of other processes, from 0 to 1
    */
   public Availability(
       MachinePause pause,
@@ -85,7 +85,7 @@ public final class Availability {
     this.busyAt = clock.millis() - QUIET.toMillis();
   }
 
-  /** A machine that may be used at any time, unless it is paused. */
+  /** Returns an instance that is always available unless it is paused. */
   public static Availability always() {
     Clock clock = Clock.systemUTC();
     return new Availability(new MachinePause(null, clock), null, false, clock, () -> 0);
@@ -99,7 +99,7 @@ public final class Availability {
     return pause;
   }
 
-  /** Why the machine may not be used now; empty if it may. */
+  /** Returns the reason why the machine is currently unavailable, or empty if it is available. */
   Optional<String> obstacle() {
     if (isStarting) {
       return Optional.of("its application is starting");
@@ -111,7 +111,7 @@ public final class Availability {
           "paused by its owner until " + format.format(end.get().atZone(clock.getZone())));
     }
     if (hours != null && !hours.contain(LocalTime.now(clock))) {
-      return Optional.of("this machine accepts jobs from %s only".formatted(hours));
+      return Optional.of("this machine accepts jobs only during %s".formatted(hours));
     }
     return onlyWhenIdle && isInUse()
         ? Optional.of("this machine is in use by other programs")

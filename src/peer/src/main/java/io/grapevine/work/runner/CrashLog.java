@@ -8,11 +8,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs crashes of handlers. A handler that crashes once may crash a thousand times, so the stack is
- * logged for the first crash of a kind and then once in a thousand; all others get one line.
+ * Logs handler crashes. To avoid flooding the log, the stack trace is included only the first time
+ * that an exception is thrown at a given place, and then for every thousandth repeat. Other crashes
+ * are logged as one line.
  */
 final class CrashLog {
-  /** The stack is logged once in this number of equal crashes. */
+  /** Number of identical crashes per logged stack trace. */
   static final int STACK_EVERY = 1_000;
 
   private static final Logger LOG = LoggerFactory.getLogger(CrashLog.class);

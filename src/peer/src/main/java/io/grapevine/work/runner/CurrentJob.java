@@ -9,7 +9,7 @@ import java.util.Optional;
 public record CurrentJob(WorkHandler handler, WorkContext context) {
   private static final ScopedValue<CurrentJob> CURRENT = ScopedValue.newInstance();
 
-  /** Returns empty outside of a handler. */
+  /** Returns the job that is running on this thread, or empty outside a handler. */
   public static Optional<CurrentJob> get() {
     return CURRENT.isBound() ? Optional.of(CURRENT.get()) : Optional.empty();
   }

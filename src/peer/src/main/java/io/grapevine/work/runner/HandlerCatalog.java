@@ -32,7 +32,8 @@ public final class HandlerCatalog implements WorkCatalog {
   private static final Logger LOG = LoggerFactory.getLogger(HandlerCatalog.class);
 
   /**
-   * Payloads from this size up are validated on a separate pool. Smaller ones take less than 1 ms.
+   * Payloads of at least this size are validated on a separate pool. Smaller ones take less than 1
+   * ms.
    */
   static final int LARGE_PAYLOAD = 16 << 10;
 
@@ -45,9 +46,8 @@ public final class HandlerCatalog implements WorkCatalog {
   private final SortedMap<WorkType, Entry> entries = new TreeMap<>();
 
   /**
-   * @throws IllegalArgumentException with a sentence that names the work type, if two handlers
-   *     share one, a schema does not compile, an example does not satisfy its schema, or a
-   *     concurrency is negative
+   * @throws IllegalArgumentException if two handlers have the same work type, a schema does not
+   *     compile, an example does not satisfy its schema, or a concurrency is negative
    */
   public HandlerCatalog(Collection<? extends WorkHandler> handlers) {
     for (WorkHandler handler : handlers) {
@@ -58,7 +58,7 @@ public final class HandlerCatalog implements WorkCatalog {
   private static Entry chooseAmong(Entry first, Entry second) {
     if (first.handler.isOfferedByDefault() == second.handler.isOfferedByDefault()) {
       throw new IllegalArgumentException(
-          "two handlers do the work type %s: %s and %s"
+          "two handlers are registered for the work type %s: %s and %s"
               .formatted(first.handler.type(), first.handler, second.handler));
     }
     return first.handler.isOfferedByDefault() ? first : second;
@@ -81,8 +81,7 @@ public final class HandlerCatalog implements WorkCatalog {
             : entry.takesRawPayloads())) {
       return List.of();
     }
-    // A payload that is off the heap needs no pool, because its check reserves from the heap
-    // budget.
+    // An off-heap payload bypasses the pool, because its validation is limited by the heap budget.
     List<PayloadError> errors =
         payload.bytes().heapSize() < LARGE_PAYLOAD
             ? entry.schema.check(payload)
@@ -132,13 +131,13 @@ public final class HandlerCatalog implements WorkCatalog {
     try {
       return handler(type, PayloadInspector.class).map(handler -> handler.group(item)).orElse("");
     } catch (RuntimeException | LinkageError defect) {
-      // The item still has to run, or its batch would never end.
-      LOG.debug("The handler of {} has failed to name the group of an item", type, defect);
+      // Leave the item ungrouped. It still has to run, or its batch would never end.
+      LOG.debug("The handler of {} failed to determine the group of an item", type, defect);
       return "";
     }
   }
 
-  /** The concurrency that each handler asks for. */
+  /** The concurrency that each handler declares. */
   public SortedMap<WorkType, Integer> concurrency() {
     SortedMap<WorkType, Integer> concurrency = new TreeMap<>();
     entries.forEach((type, entry) -> concurrency.put(type, entry.handler.concurrency()));
@@ -156,7 +155,7 @@ public final class HandlerCatalog implements WorkCatalog {
   }
 
   private record Entry(WorkHandler handler, WorkTypeDescription description, JsonSchema schema) {
-    /** Whether a payload need not be JSON, because this peer looks for nothing in it. */
+    /** Whether non-JSON payloads are accepted, which is the case if this peer never parses them. */
     boolean takesRawPayloads() {
       return !(handler instanceof PayloadInspector)
           && (!handler.enforcesSchema()
@@ -196,7 +195,8 @@ public final class HandlerCatalog implements WorkCatalog {
         return JsonSchema.compile(handler.payloadSchema());
       } catch (IllegalArgumentException broken) {
         if (!handler.enforcesSchema()) {
-          // It only describes, and may have what the validator refuses, such as a Python regex.
+          // The schema is documentation only, and may use syntax that the validator rejects, such
+          // as a Python regex.
           LOG.warn(
               "The payload schema of {} may not be shown correctly: {}", type, broken.getMessage());
           return JsonSchema.compile("true");

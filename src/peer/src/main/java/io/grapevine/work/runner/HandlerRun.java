@@ -48,7 +48,9 @@ final class HandlerRun {
   private @Nullable RunResult stopReason;
   private boolean over;
 
-  /** Whether only its time limit has stopped the run, so that a result still counts. */
+  /**
+   * Whether the run was stopped only by a timeout, in which case a late result is still accepted.
+   */
   private boolean isOverdue;
 
   private boolean hasReturned;
@@ -104,7 +106,7 @@ final class HandlerRun {
     return Duration.ofNanos(Math.max(0, System.nanoTime() - startedNanos));
   }
 
-  /** Called before the handler runs. */
+  /** Sets the run's trace context. Called before the handler starts. */
   void tracedAs(Optional<TraceParent> parent) {
     trace = parent;
   }
@@ -117,7 +119,7 @@ final class HandlerRun {
     return over || stopReason != null;
   }
 
-  /** Marks this thread as the handler's; false if the run was stopped before. */
+  /** Registers the current thread as the handler's. Returns false if the run is already stopped. */
   synchronized boolean enter() {
     if (isCancelled()) {
       return false;
@@ -132,7 +134,7 @@ final class HandlerRun {
   }
 
   /**
-   * Interrupts the handler; false if the run was stopped before or is over.
+   * Interrupts the handler. Returns false if the run has already been stopped or has ended.
    *
    * @param reason the result that is reported in place of what the handler returns
    */
@@ -148,7 +150,7 @@ final class HandlerRun {
     return true;
   }
 
-  /** Like {@link #stop}, but a handler that then returns normally has succeeded. */
+  /** Like {@link #stop}, but the run still succeeds if the handler then returns normally. */
   synchronized boolean timeOut(RunResult reason) {
     boolean isFirst = !hasReturned && !isCancelled() && stop(reason);
     isOverdue |= isFirst;
@@ -156,8 +158,8 @@ final class HandlerRun {
   }
 
   /**
-   * Called by the thread whose handler has returned. An interrupt that it has ignored must not
-   * spoil its result.
+   * Called on the handler's thread after it returns. If the handler ignored its timeout interrupt,
+   * this clears the interrupt so that the result can be saved.
    */
   synchronized void returned() {
     hasReturned = true;
@@ -166,7 +168,7 @@ final class HandlerRun {
     }
   }
 
-  /** Tells the client if the handler goes on beyond its time limit. */
+  /** Notifies the client if the handler is still running after its timeout. */
   synchronized void reportIfOverdue() {
     if (isOverdue && !over) {
       report(
@@ -176,14 +178,14 @@ final class HandlerRun {
     }
   }
 
-  /** Where the handler is now, as the stack of an exception for the log. */
+  /** Captures the handler's current stack trace as an exception, for logging. */
   synchronized Throwable position() {
-    Throwable position = new IllegalStateException("the handler is here");
+    Throwable position = new IllegalStateException("current stack trace of the handler");
     position.setStackTrace(working == null ? new StackTraceElement[0] : working.getStackTrace());
     return position;
   }
 
-  /** Schedules an action, unless the run ends before. */
+  /** Schedules an action, which is cancelled if the run ends first. */
   synchronized void schedule(Runnable action, Duration delay) {
     if (!over) {
       scheduled.add(
@@ -192,8 +194,9 @@ final class HandlerRun {
   }
 
   /**
-   * Ends the run and reports how; a stopped run is reported as stopped, with the handler's stack
-   * trace if it has given one. Returns false and reports nothing if the run is over already.
+   * Ends the run and reports its result. A stopped run is reported with the stop reason, plus the
+   * handler's stack trace if there is one. Returns false and reports nothing if the run has already
+   * ended.
    */
   boolean end(RunResult byHandler) {
     RunResult ending = settle(byHandler);
@@ -207,7 +210,7 @@ final class HandlerRun {
         case RunResult.Failed(var failure) -> listener.failed(assignment, failure);
       }
     } catch (RuntimeException e) {
-      LOG.error("The listener failed at the end of {}", assignment, e);
+      LOG.error("The listener failed to handle the completion of {}", assignment, e);
     } finally {
       reported.countDown();
     }
@@ -230,7 +233,7 @@ final class HandlerRun {
         : stopReason;
   }
 
-  /** Waits until the end was reported; false if it takes longer. */
+  /** Waits until the run's result has been reported. Returns false on timeout. */
   boolean awaitReported(long nanos) throws InterruptedException {
     return reported.await(nanos, TimeUnit.NANOSECONDS);
   }
@@ -273,7 +276,7 @@ final class HandlerRun {
     try {
       listener.progressed(assignment, progress);
     } catch (RuntimeException e) {
-      LOG.warn("The listener failed at progress of {}", assignment, e);
+      LOG.warn("The listener failed to handle the progress of {}", assignment, e);
     }
   }
 }

@@ -38,13 +38,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs each attempt on a platform thread of its own, since handlers may compute. The worker's slots
- * limit the number of runs. This class limits the time of a run, and reports how it ended exactly
- * once.
+ * Runs each attempt on its own platform thread, since handlers may be CPU-bound. The worker's slots
+ * limit the number of runs. This class enforces each run's timeout, and reports how it ended
+ * exactly once.
  *
- * <p>Java cannot end a handler that ignores its interrupt. Such a run goes on and keeps its slot,
- * so a job never runs beside itself, and no concurrency is exceeded. While stuck threads have all
- * slots of a type, the worker is unable to work for it.
+ * <p>Java cannot kill a handler that ignores its interrupt. Such a run continues and keeps its
+ * slot, so that a job never overlaps with itself and the concurrency limit holds. While stuck
+ * threads occupy all slots of a type, the worker reports that type as unavailable.
  */
 public final class HandlerRunner implements JobRunner {
   private static final Logger LOG = LoggerFactory.getLogger(HandlerRunner.class);
@@ -60,22 +60,25 @@ public final class HandlerRunner implements JobRunner {
   private static final Failure AWAITS_SPACE =
       Failure.transientFailure(
           FailureCode.DEFERRED_FOR_SPACE,
-          "the disk of this peer has no space for further results, until finished jobs are"
-              + " released, deleted or an hour old");
+          "this peer's disk has no space for more results until finished jobs are released, deleted"
+              + " or an hour old");
 
-  /** This code makes the requester slow down the whole type, and not try each job in turn. */
+  /**
+   * THROTTLED makes the requester slow down all jobs of the work type instead of trying each job in
+   * turn.
+   */
   private static final Failure TOO_MANY_RUNS =
       Failure.transientFailure(
           FailureCode.THROTTLED,
-          "the disk of this peer has no space for more of these jobs at once");
+          "the disk of this peer has no space for more concurrent jobs of this type");
 
-  /** This code hands the job back, which costs it no attempt. */
+  /** WORKER_STOPPING hands the job back without using up an attempt. */
   private static final Failure RAN_OUT =
       Failure.transientFailure(
           FailureCode.WORKER_STOPPING,
-          "The disk of this peer was full, so the job waits for room.");
+          "The disk of this peer was full, so the job is waiting for disk space.");
 
-  /** A handler that heeds its interrupt has usually returned by then. */
+  /** Delay after a timeout before a handler that is still running is reported as overdue. */
   private static final Duration OVERDUE = Duration.ofSeconds(1);
 
   private final HandlerCatalog catalog;
@@ -84,7 +87,7 @@ public final class HandlerRunner implements JobRunner {
   private final Availability availability;
   private final OwnResults ownResults;
 
-  /** Counts the pauses, so that the timer of an earlier one evicts no job. */
+  /** Generation counter for pauses, so that a timer from an earlier pause does not evict a job. */
   private final AtomicInteger pauses = new AtomicInteger();
 
   private final JobTracing tracing;
@@ -100,7 +103,8 @@ public final class HandlerRunner implements JobRunner {
   private volatile boolean closed;
 
   /**
-   * @param concurrency the enabled types, each with a handler, and the number of runs at once
+   * @param concurrency the maximum number of concurrent runs for each enabled type; each type must
+   *     have a handler
    */
   public HandlerRunner(
       HandlerCatalog catalog,
@@ -139,9 +143,11 @@ public final class HandlerRunner implements JobRunner {
         .orElse(Readiness.READY);
   }
 
-  /** Why no type can be done at the moment. */
+  /** Returns the reason why this worker currently cannot run any work type, if there is one. */
   private Optional<String> fault() {
-    return room() < 0 ? Optional.of("the disk of this worker is full") : Optional.empty();
+    return availableDiskSpace() < 0
+        ? Optional.of("the disk of this worker is full")
+        : Optional.empty();
   }
 
   @Override
@@ -172,8 +178,8 @@ public final class HandlerRunner implements JobRunner {
   }
 
   @Override
-  public long room() {
-    return config.folder().quota().latestRoom().forFiles();
+  public long availableDiskSpace() {
+    return config.folder().quota().latestDiskSpace().forFiles();
   }
 
   @Override
@@ -211,7 +217,7 @@ public final class HandlerRunner implements JobRunner {
         grace);
   }
 
-  /** Runs in progress. */
+  /** Returns the number of runs in progress. */
   int running() {
     return runs.size();
   }
@@ -227,7 +233,7 @@ public final class HandlerRunner implements JobRunner {
     Duration limit = start.limit();
     HandlerRun run = new HandlerRun(start, listener, timer, config);
     if (runs.putIfAbsent(assignment, run) != null) {
-      throw new IllegalStateException(assignment + " runs already");
+      throw new IllegalStateException(assignment + " is already running");
     }
     run.schedule(
         () ->
@@ -254,7 +260,7 @@ public final class HandlerRunner implements JobRunner {
 
   private void carryOut(HandlerRun run) {
     Thread.currentThread().setName("grapevine-" + run.type() + "-" + run.assignment().attempt());
-    RunResult ending = failed("the handler crashed and what it threw cannot be read");
+    RunResult ending = failed("the handler crashed with an exception that cannot be read");
     try {
       Optional<String> refusal = refusal(run.type());
       if (refusal.isPresent()) {
@@ -291,7 +297,7 @@ public final class HandlerRunner implements JobRunner {
     }
     return concurrency.containsKey(type)
         ? fault()
-        : Optional.of(type + " is not done by this worker");
+        : Optional.of(type + " is not enabled on this worker");
   }
 
   private RunResult work(HandlerRun run, WorkHandler handler) {
@@ -300,7 +306,7 @@ public final class HandlerRunner implements JobRunner {
     if (isOwn && !ownResults.admit(id, run.type(), () -> runsOf(run.type()))) {
       return new RunResult.Failed(AWAITS_SPACE);
     }
-    if (isOwn && ownResults.isOneTooMany(run.type(), run.payload(), () -> runsOf(run.type()))) {
+    if (isOwn && ownResults.exceedsDiskSpace(run.type(), run.payload(), () -> runsOf(run.type()))) {
       return new RunResult.Failed(TOO_MANY_RUNS);
     }
     RunResult ending;
@@ -324,9 +330,13 @@ public final class HandlerRunner implements JobRunner {
     return runs.values().stream().filter(it -> it.type().equals(type)).count();
   }
 
-  /** Gives a job of this peer more disk space, if it has failed for lack of that. */
+  /**
+   * Maps the failure of a local job. If it ran out of disk space, it is handed back to run again
+   * with more space where possible.
+   */
   private Failure ownFailure(HandlerRun run, Failure failure, boolean wasFull) {
-    // A program may have deleted its files again, and then only its words tell of the full disk.
+    // The handler may have deleted its files before exiting. In that case, only its error message
+    // shows that the disk was full.
     boolean hasRunOut =
         wasFull || (failure.detail() + failure.stackTrace()).contains("No space left on device");
     if (!hasRunOut || !failure.retryable() || failure.code().isLimit()) {
@@ -363,13 +373,13 @@ public final class HandlerRunner implements JobRunner {
       return new WorkResult(job.result(returned.content()));
     } catch (IOException full) {
       throw WorkFailedException.retryable(
-          "the worker cannot keep the result: " + full.getMessage());
+          "the worker cannot store the result: " + full.getMessage());
     } finally {
       thread.setContextClassLoader(usual);
     }
   }
 
-  /** Turns every way in which the work can end into a result. */
+  /** Runs the work, and converts its return value or any exception into a {@link RunResult}. */
   private RunResult guarded(HandlerRun run, Callable<WorkResult> work) {
     try {
       WorkResult result = work.call();
@@ -422,8 +432,8 @@ public final class HandlerRunner implements JobRunner {
     stuck.add(run);
     if (runs.get(run.assignment()) == run) {
       LOG.warn(
-          "The handler of {} in {} has ignored its interrupt for {}, and keeps its slot. Give its"
-              + " calls a timeout.",
+          "The handler of {} in {} has ignored its interrupt for {}, and is still holding its slot."
+              + " Set a timeout on its blocking calls.",
           run.type(),
           run.assignment(),
           config.stopGrace(),

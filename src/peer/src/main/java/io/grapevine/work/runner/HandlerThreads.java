@@ -8,28 +8,28 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Platform threads for work that may compute for long. Everything else runs on virtual threads,
- * which share one platform thread per processor: a few of them that compute would stop the peer.
+ * Platform threads for work that may be CPU-bound. Everything else runs on virtual threads, which
+ * share one carrier thread per processor, so a few CPU-bound virtual threads would stall the peer.
  */
 final class HandlerThreads {
 
   private HandlerThreads() {}
 
   /**
-   * A new thread for each task, so that no thread-local state passes between jobs. The caller
-   * limits their number.
+   * Starts a new thread for each task, so that no thread-local state leaks between jobs. The caller
+   * must limit the number of tasks.
    */
   static Executor unbounded(String name) {
     ThreadFactory threads = factory(name);
     return task -> threads.newThread(task).start();
   }
 
-  /** Like {@link #unbounded}, but an idle thread serves the next task. */
+  /** Like {@link #unbounded}, but reuses idle threads. */
   static ExecutorService reused(String name) {
     return Executors.newCachedThreadPool(factory(name));
   }
 
-  /** One thread per processor; further tasks wait. */
+  /** Creates a pool with one thread per processor and an unbounded queue. */
   static ThreadPoolExecutor perProcessor(String name) {
     int processors = Runtime.getRuntime().availableProcessors();
     var pool = (ThreadPoolExecutor) Executors.newFixedThreadPool(processors, factory(name));

@@ -27,30 +27,28 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.exc.JsonNodeException;
 import tools.jackson.databind.json.JsonMapper;
 
-/**
- * A compiled JSON Schema (draft 2020-12) of payloads. No document is ever fetched for a reference.
- */
+/** A compiled JSON Schema (draft 2020-12) for payloads. External references are never fetched. */
 public final class JsonSchema {
   /** The maximum number of errors that one check reports. */
   static final int MAX_ERRORS = 20;
 
-  /** Keyword evaluations that one check may take. */
+  /** Maximum number of keyword evaluations per validation. */
   private static final long MAX_STEPS = 1_000_000;
 
   private static final int MAX_DEPTH = 512;
   private static final int MAX_DETAIL_LENGTH = 300;
 
   /**
-   * The schema keyword for custom error messages. Its members replace the validator's message for
-   * each keyword.
+   * The schema keyword for custom error messages. Its value maps other keywords to messages that
+   * replace the validator's defaults.
    */
-  private static final String SENTENCES = "errorMessage";
+  private static final String ERROR_MESSAGE_KEYWORD = "errorMessage";
 
   private static final SchemaRegistry REGISTRY =
       registry(loader -> loader.fetchRemoteResources(false).block(address -> true));
 
   /** The meta-schema, which is bundled with the validator. */
-  private static final JsonSchema OF_SCHEMAS =
+  private static final JsonSchema META_SCHEMA =
       new JsonSchema(
           registry(loader -> loader.fetchRemoteResources(false))
               .getSchema(SchemaLocation.of(SpecificationVersion.DRAFT_2020_12.getDialectId())));
@@ -72,21 +70,21 @@ public final class JsonSchema {
                     SchemaRegistryConfig.builder()
                         .locale(Locale.ENGLISH)
                         .pathType(PathType.JSON_POINTER)
-                        .errorMessageKeyword(SENTENCES)
+                        .errorMessageKeyword(ERROR_MESSAGE_KEYWORD)
                         .formatAssertionsEnabled(true)
                         .build()));
   }
 
   /**
-   * Compiles the text.
+   * Compiles a schema from its JSON text.
    *
-   * @throws IllegalArgumentException with a sentence if it is not a schema, or refers to another
+   * @throws IllegalArgumentException if the text is not a valid schema, or refers to another
    *     document
    */
   public static JsonSchema compile(String text) {
     try {
       JsonNode tree = JsonMapper.shared().readTree(text);
-      List<PayloadError> errors = OF_SCHEMAS.check(tree);
+      List<PayloadError> errors = META_SCHEMA.check(tree);
       if (!errors.isEmpty()) {
         throw new IllegalArgumentException(describe(errors));
       }
@@ -102,13 +100,13 @@ public final class JsonSchema {
   }
 
   /**
-   * What is wrong with a payload; a text that is not JSON has one error.
+   * Validates a payload and returns its errors. Invalid JSON yields a single error.
    *
-   * @throws HeapBudget.NoMemoryException if a large one cannot be checked
+   * @throws HeapBudget.NoMemoryException if there is not enough memory to validate a large payload
    */
   List<PayloadError> check(Content payload) {
     if (!payload.isJson()) {
-      return whole("must be JSON, not " + payload.mediaType());
+      return rootError("must be JSON, not " + payload.mediaType());
     }
     Bytes text = payload.bytes();
     try {
@@ -119,15 +117,15 @@ public final class JsonSchema {
         return checkValue(LargeJson.read(text, schema.getSchemaNode()));
       }
     } catch (JacksonException notJson) {
-      return whole("is not JSON: " + notJson.getOriginalMessage());
+      return rootError("is not JSON: " + notJson.getOriginalMessage());
     }
   }
 
   private List<PayloadError> checkValue(JsonNode tree) {
-    return tree.isMissingNode() ? whole("is empty") : check(tree);
+    return tree.isMissingNode() ? rootError("is empty") : check(tree);
   }
 
-  /** What is wrong with a value; at most {@link #MAX_ERRORS} errors. */
+  /** Validates a JSON value, and returns at most {@link #MAX_ERRORS} errors. */
   public List<PayloadError> check(JsonNode tree) {
     try {
       return schema.validate(tree, JsonSchema::limit).stream()
@@ -136,9 +134,9 @@ public final class JsonSchema {
           .distinct()
           .toList();
     } catch (ValidationLimitExceededException tooMuch) {
-      return whole("is too large or too deeply nested to be checked");
+      return rootError("is too large or too deeply nested to be checked");
     } catch (JsonNodeException outOfRange) {
-      return whole(shortened("has a number that is out of range: " + outOfRange.getNode()));
+      return rootError(shortened("has a number that is out of range: " + outOfRange.getNode()));
     }
   }
 
@@ -148,7 +146,7 @@ public final class JsonSchema {
     context.setErrors(new FirstErrors());
   }
 
-  /** One line for all errors. */
+  /** Formats the errors as a single line. */
   static String describe(List<PayloadError> errors) {
     return errors.stream()
         .map(
@@ -159,7 +157,10 @@ public final class JsonSchema {
         .collect(Collectors.joining("; "));
   }
 
-  /** Points to a member that is missing or unknown, and not to the object around it. */
+  /**
+   * Returns the error's JSON pointer. For a missing or unknown property, it points to the property
+   * rather than the enclosing object.
+   */
   private static String pointer(Error error) {
     String member = error.getProperty();
     return (member == null
@@ -172,7 +173,7 @@ public final class JsonSchema {
     return WellFormedText.shortened(text, MAX_DETAIL_LENGTH);
   }
 
-  private static List<PayloadError> whole(String detail) {
+  private static List<PayloadError> rootError(String detail) {
     return List.of(new PayloadError("", detail));
   }
 

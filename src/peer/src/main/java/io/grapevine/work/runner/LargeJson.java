@@ -23,7 +23,10 @@ import tools.jackson.databind.node.ObjectNode;
  * tools.jackson.core.JacksonException} if the text is not one JSON value.
  */
 final class LargeJson {
-  /** Keywords that do not look into a value, or only at the members that they name. */
+  /**
+   * Schema keywords that do not inspect a value's content, or inspect only the properties they
+   * name.
+   */
   private static final Set<String> SHALLOW =
       Set.of(
           "$schema",
@@ -43,8 +46,8 @@ final class LargeJson {
           "additionalProperties");
 
   /**
-   * The estimated heap size of an object, array or member in a JSON tree. The next constant is for
-   * scalars.
+   * The estimated heap size of an object, array or member in a JSON tree. {@link #VALUE_BYTES} is
+   * the estimate for scalars.
    */
   private static final int CONTAINER_BYTES = 100;
 
@@ -59,7 +62,7 @@ final class LargeJson {
 
   private LargeJson() {}
 
-  /** The memory that {@link #read} needs, in bytes. */
+  /** Estimates the memory that {@link #read} needs, in bytes. */
   static long weigh(Bytes text, JsonNode schema) {
     LargeJson scale = new LargeJson();
     var _ = parse(text, schema, scale::add);
@@ -67,12 +70,12 @@ final class LargeJson {
     return scale.weight + 3 * scale.longestToken;
   }
 
-  /** The memory of the whole text as a tree, in bytes. */
+  /** Estimates the memory needed to parse the entire text into a tree, in bytes. */
   static long weigh(Bytes text) {
     return weigh(text, NODES.objectNode().putNull("const"));
   }
 
-  /** The value, as far as the schema looks at it. */
+  /** Parses the parts of the text that the schema inspects. */
   static JsonNode read(Bytes text, JsonNode schema) {
     return parse(text, schema, TREES::readTree);
   }
@@ -82,7 +85,7 @@ final class LargeJson {
       JsonNode value =
           parser.nextToken() == null ? NODES.missingNode() : value(parser, schema, whole);
       if (parser.nextToken() != null) {
-        throw new StreamReadException(parser, "there is more after the end of the value");
+        throw new StreamReadException(parser, "unexpected content after the end of the value");
       }
       return value;
     }
@@ -120,7 +123,7 @@ final class LargeJson {
     return members;
   }
 
-  /** Adds the weight of the current value, and skips it. */
+  /** Adds the estimated size of the current value to the total, and skips the value. */
   private JsonNode add(JsonParser parser) {
     int depth = 0;
     long position = parser.currentLocation().getCharOffset();

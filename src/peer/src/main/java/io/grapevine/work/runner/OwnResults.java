@@ -1,7 +1,7 @@
 package io.grapevine.work.runner;
 
 import io.grapevine.files.DiskQuota;
-import io.grapevine.files.DiskRoom;
+import io.grapevine.files.DiskSpace;
 import io.grapevine.files.FileFolder;
 import io.grapevine.files.Reclaimer;
 import io.grapevine.files.Reclaimer.Purpose;
@@ -16,18 +16,20 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 
 /**
- * Lets the jobs of a peer's own worker wait for room. Another worker keeps its result until the
- * requester has room, but here a result takes that room as soon as the handler writes it. So the
- * job has to wait before it starts, and the latest result of its type tells how much it will need.
+ * Disk space admission control for jobs that a peer runs on its own worker. A remote worker holds
+ * its result until the requester has disk space, but a local result uses that space as soon as the
+ * handler writes it. A local job therefore has to wait before it starts, and the size of its result
+ * is estimated from the latest result of the same work type.
  *
- * <p>That is only a guess, so a job waits only if finished jobs are going to free enough. A run
- * that finds the disk full all the same is handed back, and its job gets more room. It may be
- * writing without end, so it gets that only once, and holds up no other job.
+ * <p>Because that is only an estimate, a job waits only if finished jobs will eventually free
+ * enough space. A run that fills the disk anyway is handed back, and its job is retried with more
+ * space. The handler might be writing endlessly, so each job gets only one such retry, which does
+ * not block other jobs.
  *
- * <p>Runs that would each fit can still fill the disk together. So a further run of a type starts
- * only if there is space for the payloads and results of all of them. If they fill the disk all the
- * same, the type runs one job at a time until one has succeeded and so has shown its size.
- * Thread-safe.
+ * <p>Runs that would fit individually can still fill the disk together. An additional run of a type
+ * therefore starts only if there is space for the payloads and results of all its runs. If they
+ * fill the disk anyway, the type runs one job at a time until one succeeds and its result size is
+ * known. Thread-safe.
  */
 final class OwnResults {
   private static final int MAX_JOBS = 10_000;
@@ -35,10 +37,13 @@ final class OwnResults {
   private final FileFolder folder;
   private final Map<WorkType, Long> latestSizes = new ConcurrentHashMap<>();
 
-  /** The bytes that each job gets which has found the disk full. */
+  /** For each job that has run out of disk space, the number of bytes to free for its next run. */
   private final Map<JobId, Long> needs = Collections.synchronizedMap(new BoundedMap<>(MAX_JOBS));
 
-  /** The types whose runs have filled the disk together since their latest success. */
+  /**
+   * The work types whose concurrent runs filled the disk, and that have had no successful run
+   * since.
+   */
   private final Set<WorkType> crowded = ConcurrentHashMap.newKeySet();
 
   OwnResults(FileFolder folder) {
@@ -48,10 +53,10 @@ final class OwnResults {
   /** Whether the jobs of this type should wait. Never blocks. */
   boolean mustWait(WorkType type) {
     Long size = latestSizes.get(type);
-    return size != null && fitsOnlyLater(size, folder.quota().latestRoom());
+    return size != null && fitsOnlyLater(size, folder.quota().latestDiskSpace());
   }
 
-  private boolean fitsOnlyLater(long bytes, DiskRoom disk) {
+  private boolean fitsOnlyLater(long bytes, DiskSpace disk) {
     long lacking =
         bytes
             - disk.aboveReserve()
@@ -64,7 +69,7 @@ final class OwnResults {
    *
    * @param runs the number of runs of this type, including the new one
    */
-  boolean isOneTooMany(WorkType type, Content payload, LongSupplier runs) {
+  boolean exceedsDiskSpace(WorkType type, Content payload, LongSupplier runs) {
     long each = latestSizes.getOrDefault(type, 0L) + (payload.hasBlobs() ? payload.size() : 0);
     boolean isCrowded = crowded.contains(type);
     long count = each > 0 || isCrowded ? runs.getAsLong() : 1;
@@ -72,19 +77,21 @@ final class OwnResults {
       return false;
     }
     DiskQuota quota = folder.quota();
-    long space = quota.room().forFiles() + quota.reclaimer().evictableBytes(Purpose.ACCEPTED_JOB);
+    long space =
+        quota.diskSpace().forFiles() + quota.reclaimer().evictableBytes(Purpose.ACCEPTED_JOB);
     return isCrowded || each * count > space;
   }
 
   /**
-   * Makes room for a run, and returns whether it may start. No result is evicted for a mere guess.
+   * Frees disk space for a run, and returns whether it may start. Stored results are evicted only
+   * for a job that has actually run out of space, never because of an estimate.
    *
    * @param runs the number of runs of this type, including the new one
    */
   boolean admit(JobId job, WorkType type, LongSupplier runs) {
     Long need = needs.get(job);
     if (need != null) {
-      DiskRoom disk = reclaim(need, Purpose.ACCEPTED_JOB);
+      DiskSpace disk = reclaim(need, Purpose.ACCEPTED_JOB);
       return disk.aboveReserve() > 0 && !fitsOnlyLater(need, disk);
     }
     Long size = latestSizes.get(type);
@@ -92,23 +99,23 @@ final class OwnResults {
       return true;
     }
     long all = size * runs.getAsLong();
-    DiskRoom disk = reclaim(all, Purpose.UPLOAD);
+    DiskSpace disk = reclaim(all, Purpose.UPLOAD);
     return !fitsOnlyLater(size, disk) && !fitsOnlyLater(all, disk);
   }
 
-  private DiskRoom reclaim(long bytes, Purpose purpose) {
-    DiskRoom disk = folder.quota().room();
+  private DiskSpace reclaim(long bytes, Purpose purpose) {
+    DiskSpace disk = folder.quota().diskSpace();
     if (bytes <= disk.aboveReserve()) {
       return disk;
     }
     folder.quota().reclaimer().reclaim(disk.free() - disk.aboveReserve() + bytes, purpose);
-    return folder.quota().room();
+    return folder.quota().diskSpace();
   }
 
   void succeeded(WorkType type, Content result) {
     crowded.remove(type);
     DiskQuota quota = folder.quota();
-    // A result that can never fit must not make the next jobs wait for as much.
+    // Ignore a result that can never fit, or later jobs would wait for that much space.
     if (result.hasBlobs() && quota.spaceLeft() + quota.reclaimer().expiringBytes() >= 0) {
       latestSizes.put(type, result.size());
     } else {
@@ -117,8 +124,8 @@ final class OwnResults {
   }
 
   /**
-   * Like {@link #ranOut}, for a run that had others of its type beside it. These may be the cause,
-   * so its job always gets one more run.
+   * Like {@link #ranOut}, for a run that was concurrent with others of its type. The others may
+   * have caused the failure, so the job is always retried at least once.
    */
   boolean ranOutTogether(JobId job, WorkType type, boolean wasFull) {
     crowded.add(type);
@@ -127,19 +134,21 @@ final class OwnResults {
   }
 
   /**
-   * Notes that a run has failed for lack of room. All disposable files give way to its job, and the
-   * others as far as they take more than half of the room, until its own has doubled. Call it once
-   * the workspace is deleted.
+   * Records that a run failed for lack of disk space, and computes how much to free for the next
+   * run. The job may evict all disposable files. It may also displace other files until it has half
+   * of the usable space, or until its space has doubled. Call this after the workspace has been
+   * deleted.
    *
-   * @param wasFull whether this disk was seen full. If not, only disposable files give way
-   * @return false if the job will get no more room, so that it has really failed
+   * @param wasFull whether this disk was observed to be full. If not, only disposable files are
+   *     evicted
+   * @return false if no more space can be freed for the job, so that the failure stands
    */
   boolean ranOut(JobId job, boolean wasFull) {
     Reclaimer store = folder.quota().reclaimer();
-    DiskRoom disk = folder.quota().room();
+    DiskSpace disk = folder.quota().diskSpace();
     long disposable = store.evictableBytes(Purpose.UPLOAD);
     long others = store.evictableBytes(Purpose.ACCEPTED_JOB) - disposable + store.expiringBytes();
-    // The margin keeps the demand within reach while the database grows.
+    // Leave a 5% margin, so that the target stays reachable while the database grows.
     long more =
         Math.max(
             disposable - disposable / 20,

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
-/** What a handler sees of its run. */
+/** The {@link WorkContext} that is passed to a handler for one run. */
 final class RunContext implements WorkContext, AutoCloseable {
 
   private final HandlerRun run;
@@ -147,7 +147,8 @@ final class RunContext implements WorkContext, AutoCloseable {
   /**
    * Runs a step, and retries it as long as other work holds the heap budget that it needs.
    *
-   * @throws WorkFailedException if the heap is too small, which is no fault of the job
+   * @throws WorkFailedException (retryable) if the heap is too small, since another worker may have
+   *     more memory
    */
   <T> T withMemory(Supplier<T> step) {
     while (true) {
@@ -172,7 +173,9 @@ final class RunContext implements WorkContext, AutoCloseable {
     return workspace.collect(returned);
   }
 
-  /** Frees the memory of the payload, the workspace, and the output if it is not finished. */
+  /**
+   * Releases the payload's heap reservation, deletes the workspace, and discards unfinished output.
+   */
   @Override
   public void close() {
     for (HeapBudget.Reserved next; (next = memory.poll()) != null; ) {
@@ -184,6 +187,6 @@ final class RunContext implements WorkContext, AutoCloseable {
     }
   }
 
-  /** The result that the handler writes. */
+  /** The output that the handler writes as its result. */
   private record Output(String mediaType, BlobWriter kept) {}
 }

@@ -5,14 +5,14 @@ import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 
 /**
- * Limits of the runner.
+ * Configuration of the {@link HandlerRunner}.
  *
  * @param folder the folder for the files of results
- * @param self the peer whose worker this is
+ * @param self the id of the local peer
  * @param stopGrace how long an interrupted handler may take to return before its thread counts as
  *     stuck
- * @param progressInterval the shortest time between two reports of progress of one run
- * @param sharedSlots the slots of the types that have no concurrency of their own
+ * @param progressInterval the minimum interval between a run's progress reports
+ * @param sharedSlots the number of slots shared by the types that do not set a concurrency
  */
 public record RunnerConfig(
     FileFolder folder,

@@ -20,7 +20,8 @@ final class SecretMembers {
   private SecretMembers() {}
 
   /**
-   * Returns the same object if there is nothing to hide, else JSON with one value on each line.
+   * Redacts the given fields, and returns JSON with one value per line. Returns the payload itself
+   * if there is nothing to redact.
    *
    * @param payload the payload of a job, or the lines of a batch
    */
@@ -47,8 +48,8 @@ final class SecretMembers {
   }
 
   /**
-   * The secrets that have the value which hides them, because a client has sent back what it was
-   * shown.
+   * Returns an error for each secret whose value is the redaction placeholder, which happens when a
+   * client resubmits a redacted payload.
    */
   static List<PayloadError> placeholders(Content payload, Set<String> members) {
     List<PayloadError> errors = new ArrayList<>();
@@ -64,7 +65,8 @@ final class SecretMembers {
           errors.add(
               new PayloadError(
                   parser.streamReadContext().pathAsPointer().toString(),
-                  "is ***, which only hides a secret in answers; send the secret itself"));
+                  "is ***, the placeholder that masks a secret in responses; send the secret"
+                      + " itself"));
         }
       }
     }

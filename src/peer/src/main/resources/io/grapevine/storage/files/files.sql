@@ -1,4 +1,4 @@
--- The statements of SqlJobFiles and FileReview. The head of jobs/jobs.sql explains the form of this file.
+-- The statements of SqlJobFiles and FileReview. See the header of jobs/jobs.sql for the file format.
 
 -- name: insert_use
 INSERT INTO ${schema}.file_uses (job, digest, role, client, size, media_type, since)
@@ -24,7 +24,7 @@ UPDATE ${schema}.jobs SET released = 1 WHERE id = :id
 DELETE FROM ${schema}.file_uses WHERE job = :job AND role = 'RESULT'
 
 -- name: delete_use
--- A use that was made again since then stays.
+-- A reference that was re-created after :since is not deleted.
 DELETE FROM ${schema}.file_uses WHERE job = :job AND digest = :digest AND role = :role AND since <= :since
 
 -- name: file_of_job
@@ -66,15 +66,16 @@ UPDATE ${schema}.file_uses SET review_at = 0, depends_on = NULL WHERE job = :job
 (coalesce(above.out_of_space, 0) = 1 AND above.batch IS NULL)
 
 -- name: is_released
--- The parts of a tree that has failed for lack of space count as released, so that the next tree can use that space.
--- The first condition also covers a tree within a batch, which is still running then.
+-- The parts of a tree that failed for lack of disk space count as released, so that the next tree can use that space.
+-- The first condition also covers such a tree inside a batch that is still running.
 coalesce(top.released, CASE WHEN ${parent_is_out_of_space} THEN 1
   WHEN top.batch IS NULL AND (used.job <> top.id OR role = 'RESULT') THEN top.out_of_space END)
 
 -- name: uses
--- Each use with the facts of its tree. The root is looked up, because a retry moves children to another tree.
--- needed_by is the nearest job that still needs the file, and fresh_since is when its hour began, if it gets one.
--- reused_by is the job that has to split again in a retry, once the file is gone.
+-- Selects each file reference together with the state of its job tree. The root is looked up each time, because a retry
+-- moves children to another tree. needed_by is the nearest job that still needs the file. fresh_since is the start of
+-- the file's one-hour protection, if it has one. reused_by is the job that a retry must split again if the file is
+-- deleted.
 SELECT used.job AS job, digest, role, used.client AS client, since, top.id AS root,
   CASE WHEN ${parent_is_out_of_space} THEN above.id ELSE top.id END AS reused_by,
   top.outcome <> 'SUCCEEDED' AS is_dead, ${is_released} AS released,
@@ -138,7 +139,8 @@ SELECT digest, client, state, since, size FROM ${schema}.client_files WHERE stat
 SELECT digest, client, state, since, size FROM ${schema}.client_files WHERE state = :state AND client = :client ORDER BY since LIMIT :limit
 
 -- name: evictable_uses
--- It does not trust the stored states, since a job may have come to need the file after their review.
+-- Recomputes whether each reference is needed, because a job may have started to need the file since its stored state
+-- was last reviewed.
 SELECT * FROM (SELECT *, CASE WHEN needed_by IS NOT NULL OR fresh_since > :fresh_after THEN 1 ELSE 0 END AS is_needed
   FROM (${uses}) facts) each_use
 WHERE digest = :digest AND client = :client AND is_needed = 0 LIMIT :limit
@@ -147,5 +149,5 @@ WHERE digest = :digest AND client = :client AND is_needed = 0 LIMIT :limit
 ${uses} WHERE digest = :digest AND used.client = :client LIMIT 1
 
 -- name: forbid_reuse
--- The retry of a tree that has lost a file begins anew.
+-- If one of a tree's files was evicted, a retry of that tree must start from scratch.
 UPDATE ${schema}.fan_outs SET reusable = 0 WHERE job ${anyOf :jobs} AND reusable = 1

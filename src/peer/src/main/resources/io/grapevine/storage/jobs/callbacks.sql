@@ -1,4 +1,4 @@
--- The statements of SqlCallbackStore. The head of jobs.sql explains the form of this file.
+-- The statements of SqlCallbackStore. See the header of jobs.sql for the file format.
 
 -- name: insert
 INSERT INTO ${schema}.callbacks (state, attempts, last_attempt_at, last_error, next_attempt_at, job, owner, client, receiver)

@@ -1,4 +1,4 @@
--- The statements of SqlPeerNames. The head of jobs.sql explains the form of this file.
+-- The statements of SqlPeerNames. See the header of jobs.sql for the file format.
 
 -- name: load
 SELECT peer, name, last_seen, departed FROM ${schema}.peer_names WHERE name <> '' ORDER BY departed, last_seen DESC LIMIT :limit
@@ -15,7 +15,7 @@ ON CONFLICT (peer) DO UPDATE SET name = excluded.name, last_seen = excluded.last
 SELECT peer, pool FROM ${schema}.peer_names WHERE pool <> '' ORDER BY departed, last_seen DESC LIMIT :limit
 
 -- name: keep_pool
--- A worker's first bid can arrive before the announcement that has its name.
+-- A worker's first bid can arrive before the announcement that contains its name.
 INSERT INTO ${schema}.peer_names (peer, name, last_seen, departed, pool) VALUES (:peer, '', 0, 0, :pool)
 ON CONFLICT (peer) DO UPDATE SET pool = excluded.pool
 

@@ -1,10 +1,11 @@
--- The statements of SqlTreeOrder, which run only on SQLite. The head of jobs.sql explains the form of this file.
+-- The statements of SqlTreeOrder, which run only on SQLite. See the header of jobs.sql for the file format.
 
 -- name: order_columns
 id, parent, client, type, lane, waits_for, concurrency_key, batch
 
 -- name: oldest_root
--- The oldest parent of the next type. Repeating it walks the types without reading the other parents.
+-- Returns the oldest parent of the next work type. Running it repeatedly iterates over the types without reading the
+-- other parents.
 SELECT ${order_columns} FROM ${schema}.jobs WHERE waits_for = 'CHILDREN' AND client = :client AND parent IS NULL AND type > :after
 ORDER BY type, id LIMIT 1
 

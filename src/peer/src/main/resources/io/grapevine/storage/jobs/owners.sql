@@ -1,5 +1,5 @@
--- The statements of Owners and StoreNetwork. The head of jobs.sql explains the form of this file.
--- A lease is in milliseconds, by the clock of the database.
+-- The statements of Owners and StoreNetwork. See the header of jobs.sql for the file format. Lease times are in
+-- milliseconds, according to the database's clock.
 
 -- name: begin_epoch
 INSERT INTO ${schema}.owners (peer, epoch, lease_until, fenced) VALUES (:peer, ${nowMillis}, ${nowMillis} + :lease_millis, 0)

@@ -1,4 +1,4 @@
--- The statements of SqlQueues: pauses, rate limits and rewards. The head of jobs.sql explains the form of this file.
+-- The statements of SqlQueues: pauses, rate limits and rewards. See the header of jobs.sql for the file format.
 
 -- name: select_rules
 SELECT type, paused, changed_at, rate_jobs, rate_per, reward, attempt_timeout, max_attempts, backoff_initial, backoff_max,
@@ -13,7 +13,8 @@ ${select_rules} WHERE type = :type
 SELECT 1 WHERE NOT EXISTS (SELECT 1 FROM ${schema}.queues WHERE type = :type AND (paused = 1 OR rate_jobs IS NOT NULL))
 
 -- name: lock_rates
--- One transaction has the awards of several types. It locks all of them in order, so that requesters cannot deadlock.
+-- A transaction may contain awards of several work types. Lock all rate-limited queues in a fixed order to prevent
+-- deadlocks between requesters.
 SELECT 1 FROM ${schema}.queues WHERE rate_jobs IS NOT NULL ORDER BY type ${forUpdate}
 
 -- name: count_starts
@@ -30,7 +31,8 @@ INSERT INTO ${schema}.queues (type) VALUES (:type) ON CONFLICT DO NOTHING
 UPDATE ${schema}.queues SET paused = :paused, changed_at = :changed_at WHERE type = :type AND paused <> :paused
 
 -- name: close_bucket
--- The open bucket of a long period would otherwise count against a shorter one until its end.
+-- Ends the current rate limit bucket now. If the period was shortened, the old, longer bucket would otherwise count
+-- against the new limit for too long.
 UPDATE ${schema}.queue_starts SET at = :now
 WHERE type = :type AND at > :now AND at = (SELECT max(at) FROM ${schema}.queue_starts latest WHERE latest.type = queue_starts.type)
 

@@ -1,11 +1,11 @@
--- The statements of SqlScheduleStore. The head of jobs.sql explains the form of this file.
+-- The statements of SqlScheduleStore. See the header of jobs.sql for the file format.
 
 -- name: version
 -- The number is EventCodec.VERSION.
 1
 
 -- name: readable
--- The schedules of a newer version are left to a peer that can read them.
+-- Skips schedules written by a newer version, leaving them to a peer that can read them.
 version <= ${version}
 
 -- name: select
@@ -46,12 +46,13 @@ WHERE id = (SELECT last_job FROM ${schema}.schedules WHERE name = :name AND clie
   AND coalesce(outcome, worker, cancellation) IS NULL
 
 -- name: advance
--- It finds no row if the schedule has been changed since it was read, or another requester has taken the tick.
+-- Updates no row if the schedule has changed since it was read, or if another requester has already processed this
+-- tick.
 UPDATE ${schema}.schedules SET next_run_at = :next_run_at, planned_at = :now
 WHERE name = :name AND client = :client AND paused = 0 AND next_run_at = :old_next_run_at AND planned_at = :old_planned_at
 
 -- name: record_job
--- It finds no row if another job has been made since the schedule was read.
+-- Updates no row if the schedule has submitted another job since it was read.
 UPDATE ${schema}.schedules SET last_job = :job, last_outcome = NULL, skipped_in_row = 0
 WHERE name = :name AND client = :client AND (last_job IS NULL OR last_job IN (:last_job, :job))
 

@@ -1,4 +1,4 @@
--- The statements of parents and their children. The head of jobs.sql explains the form of this file.
+-- The statements for parent jobs and their children. See the header of jobs.sql for the file format.
 
 -- name: is_mine
 (requester = :self OR (SELECT 1 FROM ${schema}.owners WHERE peer = requester AND fenced = 0 AND lease_until > :now_millis) IS NULL)
@@ -7,8 +7,8 @@
 SELECT parent FROM ${schema}.jobs WHERE parent IS NOT NULL AND counted IS NULL AND outcome IS NOT NULL
 
 -- name: due_parents
--- A parent has a step to take when its time has come, when a child has ended, or when it was cancelled.
--- The recursion is a loose index scan, which reads one uncounted child of each parent.
+-- A parent's next step is due when its wake_at has passed, a child has finished, or the parent was cancelled. The
+-- recursion is a loose index scan, which reads one uncounted child of each parent.
 WITH RECURSIVE uncounted AS (
   SELECT (${uncounted_parents} ORDER BY parent LIMIT 1) AS parent
   UNION ALL SELECT (${uncounted_parents} AND parent > uncounted.parent ORDER BY parent LIMIT 1) FROM uncounted WHERE parent IS NOT NULL)
@@ -33,7 +33,7 @@ WHERE job = :job AND version = :version
 UPDATE ${schema}.fan_outs SET version = version + 1, requester = :self WHERE job = :job AND version = :version AND ${is_mine}
 
 -- name: block_parent
--- It leaves the version alone, because another requester may have taken the parent over.
+-- Does not increment the version, because another requester may have taken the parent over.
 UPDATE ${schema}.fan_outs SET wake_at = :wake_at, obstacle = :obstacle WHERE job = :job AND wake_at IS NOT NULL
 
 -- name: obstacle_of
@@ -78,7 +78,7 @@ UPDATE ${schema}.children SET ended = given.ended FROM ${rows parent bytea, plac
 WHERE children.parent ${equals given.parent} AND children.place ${equals given.place}
 
 -- name: select_ended
--- Only a small result comes with its row, so that a page of them fits into memory.
+-- Only small results are returned inline, so that a full page fits in memory.
 SELECT result_type, result_digest, CASE WHEN length(result) <= 4096 THEN result END AS result, result_whole_size,
   job, place, ended, outcome = 'SUCCEEDED' AS succeeded
 FROM ${schema}.children LEFT JOIN ${schema}.jobs ON id ${equals children.job} WHERE children.parent = :parent
@@ -90,7 +90,7 @@ ${select_ended} AND ended > :after AND ended <= :up_to ORDER BY ended
 ${select_ended} AND place > :after AND place <= :up_to AND ended + 0 > 0 ORDER BY place
 
 -- name: part_of
--- The row has the present parent, which after a retry is not the one in the submission.
+-- Uses the parent column of jobs, because after a retry the current parent differs from the one in the submission.
 SELECT place, payload_type, payload_digest, payload_whole_size, CASE WHEN payload_whole_size IS NOT NULL THEN payload END AS payload
 FROM ${schema}.children CROSS JOIN ${schema}.submissions
 WHERE parent = (SELECT parent FROM ${schema}.jobs WHERE id = :job) AND children.job = :job AND submissions.job ${equals children.job}
@@ -102,12 +102,12 @@ SELECT payload_type, payload_digest, payload, payload_whole_size FROM ${schema}.
 SELECT ended FROM ${schema}.children WHERE parent = :parent AND place = :place AND ended + 0 > 0
 
 -- name: first_unfinished
--- The inner query needs only the index children_by_end. Otherwise SQLite would walk past all children that have ended.
+-- The inner query needs only the index children_by_end. Otherwise SQLite would scan all finished children first.
 SELECT (SELECT job FROM ${schema}.children WHERE parent = head.parent AND place = head.place)
 FROM (SELECT parent, place FROM ${schema}.children WHERE parent = :parent AND ended = 0 ORDER BY ended, place LIMIT 1) head
 
 -- name: count_children
--- Only claimed jobs can be running, and those are few.
+-- Only claimed jobs can be running, and there are few of them.
 SELECT state,
   (SELECT count(*) FROM ${schema}.jobs
     WHERE outcome IS NULL AND owner > '' AND parent = job AND status IN ('DIALING', 'RUNNING')) AS running

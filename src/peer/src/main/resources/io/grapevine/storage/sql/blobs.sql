@@ -1,6 +1,6 @@
--- The statements of SqlBlobs. The head of jobs/jobs.sql explains the form of this file.
-
--- A copy is looked at when its kept_until has passed, and so at once if that is 1. One that is found in use gets 0.
+-- The statements of SqlBlobs. See the header of jobs/jobs.sql for the file format. A copy becomes a deletion candidate
+-- once its kept_until has passed, so the value 1 means immediately. The value 0 marks a copy that was found to be in
+-- use, and -1 a copy that is being deleted.
 
 -- name: in_an_hour
 ${nowMillis} + 3600000
@@ -9,7 +9,8 @@ ${nowMillis} + 3600000
 complete = 1 AND kept_until >= 0
 
 -- name: lock_present
--- This lock conflicts only with a deletion. A row whose time another writer is setting is skipped, so no two can deadlock.
+-- FOR KEY SHARE conflicts only with a deletion. Rows whose kept_until another writer is updating are skipped, which
+-- prevents deadlocks.
 WITH present AS MATERIALIZED (SELECT id, digest, in_bucket FROM ${schema}.blobs WHERE digest ${anyOf :digests} AND ${usable} FOR KEY SHARE),
 free AS MATERIALIZED (SELECT id FROM ${schema}.blobs WHERE id ${in SELECT id FROM present} AND ${usable} FOR NO KEY UPDATE SKIP LOCKED)
 
@@ -28,7 +29,7 @@ INSERT INTO ${schema}.blob_parts (copy_id, place, checksum, part) VALUES (:copy_
 UPDATE ${schema}.blobs SET complete = :complete, kept_until = ${in_an_hour} WHERE id = :id AND kept_until >= 0
 
 -- name: require
--- From now on the row of the job protects the blob.
+-- Ends the temporary protection, because the job's reference now protects the blob.
 ${lock_present}, changed AS (UPDATE ${schema}.blobs SET kept_until = 1 WHERE id ${in SELECT id FROM free} AND kept_until > 1)
 SELECT digest, in_bucket FROM present
 
@@ -64,7 +65,7 @@ UPDATE ${schema}.blobs SET kept_until = 1 WHERE digest ${anyOf :digests} AND kep
 SELECT digest FROM ${schema}.blobs WHERE kept_until <> 0 AND kept_until < :now_millis ORDER BY kept_until DESC LIMIT :limit
 
 -- name: make_unused_due
--- A new copy can make an older one needless.
+-- A new copy can make an older one redundant.
 ${make_due} AND ${unused}
 
 -- name: settle_copies
@@ -84,7 +85,8 @@ UPDATE ${schema}.blobs SET kept_until = -1 WHERE id = :id AND ${unused}
 UPDATE ${schema}.blobs SET kept_until = -1 WHERE id = :id AND complete = :complete
 
 -- name: distrust_copy
--- An object may only be missing until a restore is over, so its copy stays readable. The next writer makes a new one.
+-- Marks a copy as suspect, so that the next writer creates a new one. The copy stays readable, because its object may
+-- reappear once a restore has finished.
 UPDATE ${schema}.blobs SET complete = 2, kept_until = CASE WHEN kept_until = 0 THEN 1 ELSE kept_until END
 WHERE id = :id AND complete = :complete
 

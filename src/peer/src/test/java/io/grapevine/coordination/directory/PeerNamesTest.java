@@ -40,7 +40,7 @@ class PeerNamesTest {
 
     PeerNames restarted = new PeerNames(peer(0), "me", kept);
     assertThat(restarted.find(peer(1))).contains("gpu-box");
-    assertThat(restarted.bearers("gpu-box")).containsExactly(peer(1));
+    assertThat(restarted.peersNamed("gpu-box")).containsExactly(peer(1));
   }
 
   @Test
@@ -51,7 +51,7 @@ class PeerNamesTest {
 
     assertThat(restarted.label(peer(2))).isEqualTo("gpu-box");
     assertThat(restarted.label(peer(1))).isEqualTo("gpu-box (" + peer(1).toShortString() + ")");
-    assertThat(restarted.bearers("gpu-box")).containsExactly(peer(2));
+    assertThat(restarted.peersNamed("gpu-box")).containsExactly(peer(2));
   }
 
   @Test
@@ -83,7 +83,7 @@ class PeerNamesTest {
     assertThat(names.find(peer(0))).contains("me");
     assertThat(names.find(peer(1))).isEmpty();
     assertThat(names.find(peer(2))).contains("host-2");
-    assertThat(names.bearers("host-1")).isEmpty();
+    assertThat(names.peersNamed("host-1")).isEmpty();
     assertThat(kept.names).hasSize(PeerNames.MAX_SIZE).doesNotContainKey(peer(1));
   }
 
@@ -96,8 +96,8 @@ class PeerNamesTest {
     }
     assertThat(names.find(peer(1))).isEmpty();
     assertThat(names.find(peer(2))).contains("pod");
-    assertThat(names.bearers("pod")).isEmpty();
-    assertThat(names.bearers("laptop")).hasSize(1);
+    assertThat(names.peersNamed("pod")).isEmpty();
+    assertThat(names.peersNamed("laptop")).hasSize(1);
     assertThat(kept.names).hasSize(PeerNames.MAX_SIZE + 2).doesNotContainKey(peer(1));
   }
 
@@ -107,7 +107,7 @@ class PeerNamesTest {
     names.departed(peer(1));
     names.heard(peer(1), "pod", null);
 
-    assertThat(new PeerNames(peer(0), "me", kept).bearers("pod")).containsExactly(peer(1));
+    assertThat(new PeerNames(peer(0), "me", kept).peersNamed("pod")).containsExactly(peer(1));
   }
 
   /** A store in memory. */

@@ -1,6 +1,6 @@
 package io.grapevine.coordination.peer;
 
-import io.grapevine.coordination.JobRequest.Key;
+import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.store.InMemoryJobStore;
@@ -159,18 +159,19 @@ final class HeldStore implements StubJobStore {
 
   @Override
   public synchronized CompletableFuture<Submission> admit(
-      JobEvent.Submitted event, @Nullable Key key, JobEvent.@Nullable Awarded award) {
+      JobEvent.Submitted event, JobRequest.@Nullable Key key, JobEvent.@Nullable Awarded award) {
     return store(() -> kept.admit(event, key, award));
   }
 
   @Override
   public CompletableFuture<List<JobId>> enqueueAll(
-      List<JobEvent.Submitted> events, List<Key> keys) {
+      List<JobEvent.Submitted> events, List<JobRequest.Key> keys) {
     return kept.enqueueAll(events, keys);
   }
 
   @Override
-  public CompletableFuture<Submission> enqueue(JobEvent.Submitted event, @Nullable Key key) {
+  public CompletableFuture<Submission> enqueue(
+      JobEvent.Submitted event, JobRequest.@Nullable Key key) {
     return store(() -> kept.enqueue(event, key));
   }
 
@@ -218,7 +219,7 @@ final class HeldStore implements StubJobStore {
   }
 
   @Override
-  public Optional<Submission> recall(Key key, Function<JobId, JobSpec> request) {
+  public Optional<Submission> recall(JobRequest.Key key, Function<JobId, JobSpec> request) {
     return kept.recall(key, request);
   }
 

@@ -9,7 +9,7 @@ import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.queue.StoreLimits;
 import io.grapevine.coordination.queue.StoredQueue;
 import io.grapevine.coordination.queue.StoredQueue.Size;
-import io.grapevine.files.DiskRoom;
+import io.grapevine.files.DiskSpace;
 import io.grapevine.testing.StubJobFiles;
 import io.grapevine.testing.StubStoredQueue;
 import java.time.Duration;
@@ -74,7 +74,7 @@ class QuotasTest {
           }
         };
     Size limit = new Size(1 << 30, 1 << 30);
-    DiskRoom disk = new DiskRoom(freeMebibytes << 20, 1 << 30);
+    DiskSpace disk = new DiskSpace(freeMebibytes << 20, 1 << 30);
     return new Quotas(
             new StoreLimits(limit, limit, 100),
             queue,
@@ -97,7 +97,7 @@ class QuotasTest {
             new StoreLimits(store, quota, 100),
             queue,
             new StubJobFiles() {},
-            () -> DiskRoom.UNKNOWN,
+            () -> DiskSpace.UNKNOWN,
             InstantSource.system())
         .refusal(List.of(jobs));
   }

@@ -61,7 +61,7 @@ class FailedPartTest {
   void errorAfterACrashSaysThatTheWorkerWasLost(AttemptEnd end) {
     attempt(1, end, null);
 
-    assertThat(part.error()).contains("The worker was lost while it ran the job.");
+    assertThat(part.error()).contains("The worker was lost while running the job.");
   }
 
   /** Adds an attempt at the worker of the same number. */

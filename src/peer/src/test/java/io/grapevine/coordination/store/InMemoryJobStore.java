@@ -2,11 +2,11 @@ package io.grapevine.coordination.store;
 
 import static java.util.Objects.requireNonNull;
 
-import io.grapevine.coordination.JobRequest.Key;
+import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.queue.StoredQueue;
-import io.grapevine.files.DiskRoom;
+import io.grapevine.files.DiskSpace;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class InMemoryJobStore implements StubJobStore {
   /** What the store reports of its disk. */
-  public volatile DiskRoom room = DiskRoom.UNKNOWN;
+  public volatile DiskSpace room = DiskSpace.UNKNOWN;
 
   private final NavigableMap<JobId, JobInMemory> files = new TreeMap<>();
   private final Map<String, KeyUse> keys = new HashMap<>();
@@ -57,7 +57,7 @@ public final class InMemoryJobStore implements StubJobStore {
   private @Nullable Ownership ownership;
 
   @Override
-  public DiskRoom room() {
+  public DiskSpace diskSpace() {
     return room;
   }
 
@@ -73,7 +73,7 @@ public final class InMemoryJobStore implements StubJobStore {
 
   @Override
   public synchronized CompletableFuture<Submission> admit(
-      JobEvent.Submitted event, @Nullable Key key, JobEvent.@Nullable Awarded award) {
+      JobEvent.Submitted event, JobRequest.@Nullable Key key, JobEvent.@Nullable Awarded award) {
     Optional<Submission> earlier =
         key == null ? Optional.empty() : recall(key, event.spec()::withId);
     if (earlier.isPresent()) {
@@ -97,7 +97,7 @@ public final class InMemoryJobStore implements StubJobStore {
 
   @Override
   public synchronized CompletableFuture<List<JobId>> enqueueAll(
-      List<JobEvent.Submitted> events, List<Key> keys) {
+      List<JobEvent.Submitted> events, List<JobRequest.Key> keys) {
     if (!keys.isEmpty()) {
       throw new UnsupportedOperationException("only the SQL store has keys for several jobs");
     }
@@ -107,7 +107,7 @@ public final class InMemoryJobStore implements StubJobStore {
 
   @Override
   public synchronized CompletableFuture<Submission> enqueue(
-      JobEvent.Submitted event, @Nullable Key key) {
+      JobEvent.Submitted event, JobRequest.@Nullable Key key) {
     CompletableFuture<Submission> answer = admit(event, key, null);
     if (!answer.isCompletedExceptionally() && answer.join() instanceof Submission.Accepted) {
       addToLane(event.job());
@@ -213,7 +213,8 @@ public final class InMemoryJobStore implements StubJobStore {
   }
 
   @Override
-  public synchronized Optional<Submission> recall(Key key, Function<JobId, JobSpec> request) {
+  public synchronized Optional<Submission> recall(
+      JobRequest.Key key, Function<JobId, JobSpec> request) {
     KeyUse use = keys.get(key.value());
     JobInMemory file = use == null ? null : files.get(use.job());
     if (use == null || file == null) {
@@ -341,5 +342,5 @@ public final class InMemoryJobStore implements StubJobStore {
     return file == null ? Optional.empty() : Optional.of(part.apply(file));
   }
 
-  private record KeyUse(Key key, JobId job) {}
+  private record KeyUse(JobRequest.Key key, JobId job) {}
 }

@@ -7,7 +7,7 @@ import static io.grapevine.testing.JobSamples.readFiles;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.files.DiskRoom;
+import io.grapevine.files.DiskSpace;
 import io.grapevine.files.FileFolder;
 import io.grapevine.job.Content;
 import io.grapevine.job.FileEntry;
@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class JoinedResultsTest {
   private static final Content NONE = json("null");
 
-  @AutoClose private final FileFolder.Scope scope = PeerSettings.folder().open(DiskRoom::forFiles);
+  @AutoClose private final FileFolder.Scope scope = PeerSettings.folder().open(DiskSpace::forFiles);
 
   @Test
   void jsonResultsBecomeAnArray() throws IOException {

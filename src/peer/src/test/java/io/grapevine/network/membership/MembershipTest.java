@@ -111,12 +111,13 @@ class MembershipTest {
     Machine bert = joined("bert", invitation);
 
     JoinClient.join(invitation, bert.keys, bert.file);
-    assertThatThrownBy(() -> joined("second", invitation)).hasMessageContaining("used already");
+    assertThatThrownBy(() -> joined("second", invitation))
+        .hasMessageContaining("already been used");
     assertThat(file("second").path()).doesNotExist();
 
     anna.membership.remove(bert.id());
     assertThatThrownBy(() -> JoinClient.join(invitation, bert.keys, bert.file))
-        .hasMessageContaining("used already");
+        .hasMessageContaining("already been used");
     assertThat(anna.membership.members()).containsExactly(anna.id());
   }
 
@@ -128,7 +129,7 @@ class MembershipTest {
 
     anna.membership.remove(bert.id());
 
-    assertThatThrownBy(() -> joined("second", spare)).hasMessageContaining("not valid any more");
+    assertThatThrownBy(() -> joined("second", spare)).hasMessageContaining("no longer valid");
   }
 
   @Test
@@ -143,7 +144,8 @@ class MembershipTest {
     Machine back = restart(anna);
     now = now.plus(Duration.ofHours(23));
 
-    assertThatThrownBy(() -> joined("bert", at(back, early))).hasMessageContaining("for a day");
+    assertThatThrownBy(() -> joined("bert", at(back, early)))
+        .hasMessageContaining("expire after a day");
     assertThat(joined("bert", at(back, late)).membership.members()).hasSize(2);
   }
 
@@ -160,7 +162,7 @@ class MembershipTest {
     bert.connect(restored);
 
     assertThatThrownBy(() -> joined("carl", at(restored, invitation)))
-        .hasMessageContaining("used already");
+        .hasMessageContaining("already been used");
   }
 
   @Test
@@ -508,7 +510,7 @@ class MembershipTest {
     Invitation single = anna.membership.invite(RENDER);
 
     assertThatThrownBy(() -> JoinClient.join(single, pool, file("evil")))
-        .hasMessageContaining("not valid");
+        .hasMessageContaining("no longer valid");
     assertThat(anna.membership.isMember(pool.peerId())).isFalse();
     assertThat(anna.membership.rightsOf(pool.peerId())).contains(GPUS);
   }

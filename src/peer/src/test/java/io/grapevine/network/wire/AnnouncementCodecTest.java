@@ -89,7 +89,7 @@ class AnnouncementCodecTest {
     byte[] foreign = origin(OTHER).seal(OTHER).encoded();
     assertThatThrownBy(() -> decode(foreign))
         .isInstanceOf(MalformedException.class)
-        .hasMessageContaining("not its author's own");
+        .hasMessageContaining("does not belong to the message author");
   }
 
   @Test

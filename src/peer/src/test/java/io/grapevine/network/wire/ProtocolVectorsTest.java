@@ -81,7 +81,7 @@ class ProtocolVectorsTest {
   private static final String CHANGED =
       "The wire format has changed. If older peers can read it, update"
           + " docs/reference/wire-protocol.md, and record the vectors as"
-          + " docs/explanation/upgrades.md says.";
+          + " docs/develop/compatibility.md says.";
   private static final HexFormat HEX = HexFormat.of();
   private static final JsonMapper JSON = JsonMapper.shared();
 

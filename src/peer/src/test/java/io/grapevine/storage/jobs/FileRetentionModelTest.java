@@ -9,7 +9,7 @@ import io.grapevine.coordination.tree.Child;
 import io.grapevine.coordination.tree.ChildList;
 import io.grapevine.coordination.tree.ChildPolicy;
 import io.grapevine.files.DiskFullException;
-import io.grapevine.files.DiskRoom;
+import io.grapevine.files.DiskSpace;
 import io.grapevine.files.FileFolder;
 import io.grapevine.files.Reclaimer;
 import io.grapevine.files.Sweeps;
@@ -135,7 +135,7 @@ class FileRetentionModelTest {
       store.backend.claims.start(new RecordingOwner());
       files = store.backend.tables.files;
       retention = new FileRetention(database, files, CONFIG, this::readClock);
-      ReflectionTestUtils.setField(folder.quota(), "disk", (Supplier<DiskRoom>) this::measureDisk);
+      ReflectionTestUtils.setField(folder.quota(), "disk", (Supplier<DiskSpace>) this::measureDisk);
       folder.quota().reclaimBy(this);
     }
 
@@ -451,10 +451,10 @@ class FileRetentionModelTest {
       return now;
     }
 
-    private DiskRoom measureDisk() {
+    private DiskSpace measureDisk() {
       Optional.ofNullable(afterReview.poll()).ifPresent(Runnable::run);
       // The total only serves to set the reserve, which is half of it.
-      return new DiskRoom((RESERVE + capacity - onDisk().size()) * SIZE, 2 * RESERVE * SIZE);
+      return new DiskSpace((RESERVE + capacity - onDisk().size()) * SIZE, 2 * RESERVE * SIZE);
     }
 
     private List<Digest> onDisk() {

@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.store.JobStore;
 import io.grapevine.files.DiskGauge;
-import io.grapevine.files.DiskRoom;
+import io.grapevine.files.DiskSpace;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
@@ -123,9 +123,9 @@ class FullDiskTest {
   }
 
   private void leaveMebibytesFree(long mebibytes) {
-    DiskRoom room = new DiskRoom(mebibytes << 20, 1 << 30);
+    DiskSpace room = new DiskSpace(mebibytes << 20, 1 << 30);
     ReflectionTestUtils.setField(database, "gauge", new DiskGauge(() -> room));
-    await().until(database::room, room::equals);
+    await().until(database::diskSpace, room::equals);
   }
 
   /** The writer's connections know the limit, and one that failed is replaced. */

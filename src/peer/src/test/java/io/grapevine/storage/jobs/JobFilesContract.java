@@ -11,7 +11,7 @@ import io.grapevine.coordination.store.CallbackStore;
 import io.grapevine.coordination.store.Retries;
 import io.grapevine.coordination.tree.Child;
 import io.grapevine.coordination.tree.ChildList;
-import io.grapevine.files.DiskRoom;
+import io.grapevine.files.DiskSpace;
 import io.grapevine.files.FileFolder;
 import io.grapevine.files.Sweeps;
 import io.grapevine.job.Content;
@@ -293,7 +293,7 @@ abstract class JobFilesContract {
 
     assertThat(retain(2, AFTER_THE_HOUR)).containsExactly("a", "b", "c");
     assertThat(retain(1, AFTER_THE_HOUR)).containsExactly("b", "c");
-    assertThatThrownBy(() -> retry(oldest)).hasMessageContaining("deleted to make room");
+    assertThatThrownBy(() -> retry(oldest)).hasMessageContaining("deleted to free disk space");
   }
 
   @Test
@@ -443,7 +443,7 @@ abstract class JobFilesContract {
   void leftoversOfACrashAreDeleted() throws IOException {
     submit("ada", file("named"), later());
     var _ = store.keep(JobSamples.job(1), file("unnamed"));
-    FileFolder.Scope request = database.folder().open(DiskRoom::forFiles);
+    FileFolder.Scope request = database.folder().open(DiskSpace::forFiles);
     var _ = request.add(file("arrived"));
     Path draft = request.newFolder();
 
@@ -627,7 +627,7 @@ abstract class JobFilesContract {
     for (JobId parent : parents("TRUE")) {
       try {
         ParentStep.takeStep(context(InstantSource.system()), parent, false);
-      } catch (ParentStep.OvertakenException _) {
+      } catch (ParentStep.VersionConflictException _) {
         // The next step reads the parent again.
       }
     }

@@ -215,10 +215,10 @@ abstract class JobTreesContract {
 
   @Test
   void restartAfterEveryCommitMakesEachChildAndTheLastStepOnce() throws IOException {
-    int count = ParentStep.PORTION + 1;
+    int count = ParentStep.MAX_CHILDREN_PER_STEP + 1;
     storageOf(store).queues().setPaused(ECHO, true);
     JobId parent = waiting(split(echoes(count) + LAST));
-    for (int made : List.of(0, ParentStep.PORTION, count)) {
+    for (int made : List.of(0, ParentStep.MAX_CHILDREN_PER_STEP, count)) {
       commitOnce(parent);
       restart();
       assertThat(rows("children")).isEqualTo(made);
@@ -241,7 +241,7 @@ abstract class JobTreesContract {
     JobId parent = waiting(split(UNSERVED));
     ChildPolicy frozen = before("entry", () -> turn(parent, policy()));
 
-    assertThatExceptionOfType(ParentStep.OvertakenException.class)
+    assertThatExceptionOfType(ParentStep.VersionConflictException.class)
         .isThrownBy(() -> turn(parent, frozen));
     assertThat(rows("jobs")).isEqualTo(2);
   }
@@ -372,8 +372,8 @@ abstract class JobTreesContract {
   @EnumSource(names = {"CANCELLED", "EXPIRED"})
   void cancellationOrTimeoutReachesAllDescendants(JobStatus end) {
     tend();
-    JobId parent = split(nested(UNSERVED.repeat(ParentStep.PORTION + 1)));
-    await(() -> rows("children") == ParentStep.PORTION + 2);
+    JobId parent = split(nested(UNSERVED.repeat(ParentStep.MAX_CHILDREN_PER_STEP + 1)));
+    await(() -> rows("children") == ParentStep.MAX_CHILDREN_PER_STEP + 2);
     if (end == JobStatus.CANCELLED) {
       peer.coordination.cancel(parent, "enough");
     } else {
@@ -393,7 +393,7 @@ abstract class JobTreesContract {
 
     assertThat(ended(parent).status()).isEqualTo(end);
     assertThat(rows("jobs WHERE parent IS NOT NULL AND outcome = 'CANCELLED'"))
-        .isEqualTo(ParentStep.PORTION + 2);
+        .isEqualTo(ParentStep.MAX_CHILDREN_PER_STEP + 2);
   }
 
   @Test
@@ -526,7 +526,7 @@ abstract class JobTreesContract {
     tend();
     failing.add("[1,2]");
     JobId parent = split(echoes(2) + LAST);
-    assertThat(failure(parent).detail()).contains("The last step has failed");
+    assertThat(failure(parent).detail()).contains("The last step failed");
 
     assertResult(mend(parent, JobOptions.DEFAULTS), "[1,2]");
     assertThat(runs).containsExactly("[1,2]");

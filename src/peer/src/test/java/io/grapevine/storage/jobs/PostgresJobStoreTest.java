@@ -175,7 +175,7 @@ class PostgresJobStoreTest extends SqlJobStoreContract {
         .hasCauseInstanceOf(StoreAccessException.class);
 
     assertThat(store.unfinished().getFirst().getLast().toString())
-        .contains("FAILED", "has rejected the data");
+        .contains("FAILED", "rejected this job's data");
     assertThat(reopened().unfinished()).isEmpty();
   }
 

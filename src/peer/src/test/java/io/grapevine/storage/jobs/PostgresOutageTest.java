@@ -56,9 +56,9 @@ class PostgresOutageTest {
       assertThat(store.health().works()).isFalse();
       assertThat(store.health().detail())
           .isEqualTo(
-              "the store 127.0.0.1:%d/postgres cannot be reached or cannot work: Connection"
-                  + " refused. Check that the server runs, answers and can be reached from here,"
-                  + " and its log.",
+              "the store 127.0.0.1:%d/postgres is unreachable or failing: Connection refused. Check"
+                  + " that the server is running and reachable from this machine, and check its"
+                  + " log.",
               server.port());
       assertThat(store.find(job(1))).as("what is under way is in memory").isPresent();
       assertThatThrownBy(() -> store.find(job(99))).isInstanceOf(StoreAccessException.class);

@@ -323,7 +323,7 @@ class QueryPlansTest {
             deleted::add);
     retention.apply();
     assertThat(deleted).hasSize(1);
-    assertThat(retention.bytesSparedFor("ada")).isZero();
+    assertThat(retention.protectedBytesOf("ada")).isZero();
   }
 
   private static void runOwners(Database database) {

@@ -12,7 +12,7 @@ import io.grapevine.coordination.store.Retries;
 import io.grapevine.coordination.tree.Child;
 import io.grapevine.coordination.tree.ChildList;
 import io.grapevine.files.DiskGauge;
-import io.grapevine.files.DiskRoom;
+import io.grapevine.files.DiskSpace;
 import io.grapevine.files.FileFolder;
 import io.grapevine.files.Sweeps;
 import io.grapevine.job.Content;
@@ -116,7 +116,8 @@ final class SmallDiskWorld implements AutoCloseable {
     database = Database.open(DatabaseConfig.of("jdbc:sqlite:" + directory.resolve("store.db")));
     FileFolder folder = database.folder();
     long free = (long) SPACE * UNIT + reserve + reserve / 8;
-    Supplier<DiskRoom> disk = () -> new DiskRoom(free - size(folder.root().toFile()), 2 * reserve);
+    Supplier<DiskSpace> disk =
+        () -> new DiskSpace(free - size(folder.root().toFile()), 2 * reserve);
     ReflectionTestUtils.setField(folder.quota(), "disk", disk);
     ReflectionTestUtils.setField(folder.quota(), "gauge", new DiskGauge(disk));
     ReflectionTestUtils.setField(database, "gauge", new DiskGauge(disk));

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.tree.Child;
 import io.grapevine.files.DiskGauge;
-import io.grapevine.files.DiskRoom;
+import io.grapevine.files.DiskSpace;
 import io.grapevine.files.Sweeps;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
@@ -100,7 +100,7 @@ class SqliteJobFilesTest extends JobFilesContract {
     run("ada", "dead", FAILURE);
     leaveMebibytesFree(200);
     ReflectionTestUtils.setField(
-        database.folder().quota(), "disk", (Supplier<DiskRoom>) database::room);
+        database.folder().quota(), "disk", (Supplier<DiskSpace>) database::diskSpace);
 
     assertThat(retain(PLENTY, AFTER_THE_HOUR)).containsExactly("A", "dead");
   }
@@ -109,7 +109,7 @@ class SqliteJobFilesTest extends JobFilesContract {
   void diskThatIsFullForAWhileCostsNoResultEvenAtARestart() {
     run("ada", "a", file("A"));
     ReflectionTestUtils.setField(
-        database.folder().quota(), "disk", (Supplier<DiskRoom>) database::room);
+        database.folder().quota(), "disk", (Supplier<DiskSpace>) database::diskSpace);
     Instant start = Instant.now().plus(AFTER_THE_HOUR);
     AtomicReference<Instant> now = new AtomicReference<>(start);
 
@@ -137,7 +137,7 @@ class SqliteJobFilesTest extends JobFilesContract {
     retain();
     leaveMebibytesFree(0);
     ReflectionTestUtils.setField(
-        database.folder().quota(), "disk", (Supplier<DiskRoom>) database::room);
+        database.folder().quota(), "disk", (Supplier<DiskSpace>) database::diskSpace);
 
     var restarted = withDefaultLimit(InstantSource.offset(InstantSource.system(), AFTER_THE_HOUR));
     var _ = restarted.apply();
@@ -153,8 +153,8 @@ class SqliteJobFilesTest extends JobFilesContract {
   }
 
   private void leaveMebibytesFree(long mebibytes) {
-    DiskRoom room = new DiskRoom(mebibytes << 20, 1 << 30);
+    DiskSpace room = new DiskSpace(mebibytes << 20, 1 << 30);
     ReflectionTestUtils.setField(database, "gauge", new DiskGauge(() -> room));
-    JobTreesContract.await(() -> database.room().equals(room));
+    JobTreesContract.await(() -> database.diskSpace().equals(room));
   }
 }

@@ -3,7 +3,7 @@ package io.grapevine.storage.jobs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.files.DiskGauge;
-import io.grapevine.files.DiskRoom;
+import io.grapevine.files.DiskSpace;
 import io.grapevine.job.JobId;
 import io.grapevine.storage.JobStoreConfig;
 import io.grapevine.storage.sql.TestSql;
@@ -58,9 +58,9 @@ class SqliteRetentionTest extends RetentionTest {
     store.release(released);
     assertThat(apply(plenty)).isEmpty();
 
-    DiskRoom nearlyFull = new DiskRoom(200 << 20, 1 << 30);
+    DiskSpace nearlyFull = new DiskSpace(200 << 20, 1 << 30);
     ReflectionTestUtils.setField(database, "gauge", new DiskGauge(() -> nearlyFull));
-    JobTreesContract.await(() -> database.room().equals(nearlyFull));
+    JobTreesContract.await(() -> database.diskSpace().equals(nearlyFull));
 
     assertThat(apply(plenty)).containsExactly(released);
   }

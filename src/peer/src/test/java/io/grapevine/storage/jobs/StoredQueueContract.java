@@ -256,7 +256,7 @@ abstract class StoredQueueContract {
           .map(LanesSeen.Count::lane)
           .contains(LANE)
           .hasSize(round == 3 ? 51 : 201);
-      assertThat(scan.firstJobsOutOfSight(Set.of(LANE, filled, empty)))
+      assertThat(scan.firstJobsBeyondScanLimit(Set.of(LANE, filled, empty)))
           .map(JobSpec::id)
           .containsExactly(job(2));
     }

@@ -15,7 +15,7 @@ import org.sqlite.SQLiteErrorCode;
 /** What an operator reads in the log and in the health of a peer. */
 class DialectTest {
   private static final String CHECK =
-      " Check that the server runs, answers and can be reached from here, and its log.";
+      " Check that the server is running and reachable from this machine, and check its log.";
 
   private static String server(SQLException failure) {
     return Dialect.POSTGRESQL.describe("db:5432/grapevine", failure);
@@ -31,16 +31,14 @@ class DialectTest {
         new SQLException("any words", "08001", new ConnectException("Connection refused"));
     assertThat(server(refused))
         .isEqualTo(
-            "the store db:5432/grapevine cannot be reached or cannot work: Connection refused."
-                + CHECK);
+            "the store db:5432/grapevine is unreachable or failing: Connection refused." + CHECK);
   }
 
   @Test
   void unknownHostIsNamed() {
     assertThat(server(new SQLException("?", "08001", new UnknownHostException("db"))))
         .isEqualTo(
-            "the store db:5432/grapevine cannot be reached or cannot work: there is no host db."
-                + CHECK);
+            "the store db:5432/grapevine is unreachable or failing: unknown host db." + CHECK);
   }
 
   @Test
@@ -83,8 +81,8 @@ class DialectTest {
   void brokenFileIsNamedWithAdvice() {
     assertThat(file(new SQLException("io", "", SQLiteErrorCode.SQLITE_IOERR.code)))
         .isEqualTo(
-            "the store data/grapevine.db cannot be reached or cannot work: io. Check its disk, and"
-                + " whether this process may write there.");
+            "the store data/grapevine.db is unreachable or failing: io. Check its disk, and that"
+                + " this process has write permission.");
   }
 
   /** Passwords and databases change while a peer runs, and are seen when it connects again. */

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("slow")
 class PostgresStartFailureTest {
   private static final String ADVICE =
-      " Check that the server runs, and check grapevine.storage.url.";
+      " Check that the server is running, and check grapevine.storage.url.";
 
   private final PostgresServer server = TestPostgres.server();
 
@@ -35,14 +35,14 @@ class PostgresStartFailureTest {
     assertRefused(
         server.url("nowhere"),
         "The store 127.0.0.1:%d/nowhere cannot be opened: FATAL: database \"nowhere\" does not"
-            + " exist. Create that database, or name another one in grapevine.storage.url.");
+            + " exist. Create that database, or specify another one in grapevine.storage.url.");
   }
 
   @Test
   void unknownHostIsNamed() {
     assertRefused(
         "jdbc:postgresql://nowhere.invalid/grapevine",
-        "The store nowhere.invalid:5432/grapevine cannot be opened: there is no host"
+        "The store nowhere.invalid:5432/grapevine cannot be opened: unknown host"
             + " nowhere.invalid."
             + ADVICE);
   }
@@ -62,8 +62,8 @@ class PostgresStartFailureTest {
 
     assertRefused(
         server.url("latin"),
-        "The store 127.0.0.1:%d/latin has the encoding LATIN1, which cannot hold every text. Use a"
-            + " database that was created with ENCODING 'UTF8'.");
+        "The store 127.0.0.1:%d/latin uses the LATIN1 encoding, which cannot represent all Unicode"
+            + " characters. Use a database that was created with ENCODING 'UTF8'.");
   }
 
   @Test
@@ -76,7 +76,7 @@ class PostgresStartFailureTest {
             "127.0.0.1:1/db?password=hush%")) {
       assertRefused(
           "jdbc:postgresql://" + rest,
-          "grapevine.storage.url is not the address of a PostgreSQL database, such as"
+          "grapevine.storage.url is not a valid PostgreSQL URL, such as"
               + " jdbc:postgresql://host:5432/grapevine");
     }
   }
@@ -124,7 +124,7 @@ class PostgresStartFailureTest {
   void schemaWithCapitalsIsRefused() {
     assertRefused(
         server.url("postgres") + "&currentSchema=Jobs",
-        "'Jobs' cannot be the name of the store's schema. Set grapevine.storage.schema to a name of"
+        "'Jobs' is not a valid schema name. Set grapevine.storage.schema to a name of"
             + " lower-case letters, digits and underscores.");
   }
 

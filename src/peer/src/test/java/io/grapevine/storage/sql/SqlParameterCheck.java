@@ -7,9 +7,9 @@ import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * Fails a test if any thread has bound an unknown SQL parameter or left one unbound, even if the
- * exception was caught. JUnit applies this extension to all tests. A test that does so on purpose
- * names the parameter {@code deliberate}.
+ * Fails a test if any thread of this JVM has bound an unknown SQL parameter or left one unbound,
+ * even if the exception was caught. JUnit applies this extension to all tests. A test that does so
+ * on purpose names the parameter {@code deliberate}.
  */
 public final class SqlParameterCheck implements AfterEachCallback, AfterAllCallback {
   private static final AtomicReference<@Nullable RuntimeException> FIRST = new AtomicReference<>();

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.files.DiskRoom;
+import io.grapevine.files.DiskSpace;
 import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -35,7 +35,7 @@ class SqliteDatabaseTest extends DatabaseContract {
     Database first = Database.open(DatabaseConfig.of(url));
     assertThatThrownBy(() -> Database.open(DatabaseConfig.of(url)))
         .isInstanceOf(StoreException.class)
-        .hasMessageContaining("is used by another peer");
+        .hasMessageContaining("is in use by another peer");
     first.close();
     Database.open(DatabaseConfig.of(url)).close();
   }
@@ -66,7 +66,7 @@ class SqliteDatabaseTest extends DatabaseContract {
     try (Database database = Database.open(DatabaseConfig.of("jdbc:sqlite:" + file))) {
       // Other processes use this disk too, so a single reading may be off.
       Callable<Long> used =
-          () -> DiskRoom.of(file).free() + Files.size(file) - database.room().free();
+          () -> DiskSpace.of(file).free() + Files.size(file) - database.diskSpace().free();
 
       database.writer().submit(rows -> rows.execute(TestSql.of(rows, fill))).join();
       await().until(used, bytes -> Math.abs(bytes - 10_000_000) < 1_000_000);

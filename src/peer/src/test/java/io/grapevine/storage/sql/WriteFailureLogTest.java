@@ -20,15 +20,15 @@ class WriteFailureLogTest {
 
   @Test
   void failureAndRecoveryAreLoggedOnceEach() {
-    assertThat(log.failed(3, "no room", at(0))).isEqualTo("Writes fail: no room");
+    assertThat(log.failed(3, "no room", at(0))).isEqualTo("Writes are failing: no room");
     assertThat(log.failed(1, "no room", at(1))).isNull();
     assertThat(log.written(at(QUIET))).isNull();
     assertThat(log.written(at(1 + QUIET)))
-        .isEqualTo("The store x.db works again, after 4 failed writes");
+        .isEqualTo("The store x.db is working again, after 4 failed writes");
     assertThat(log.written(at(2 + QUIET))).isNull();
-    assertThat(log.failed(1, "away", at(2 + QUIET))).isEqualTo("Writes fail: away");
+    assertThat(log.failed(1, "away", at(2 + QUIET))).isEqualTo("Writes are failing: away");
     assertThat(log.written(at(2 + 2 * QUIET)))
-        .isEqualTo("The store x.db works again, after 1 failed writes");
+        .isEqualTo("The store x.db is working again, after 1 failed writes");
   }
 
   @Test
@@ -39,16 +39,16 @@ class WriteFailureLogTest {
       assertThat(log.failed(1, "no room", at(second))).isNull();
     }
     assertThat(log.written(at(99 + QUIET)))
-        .isEqualTo("The store x.db works again, after 100 failed writes");
+        .isEqualTo("The store x.db is working again, after 100 failed writes");
   }
 
   @Test
   void failureAfterAQuietRecoveryIsLoggedAgain() {
     assertThat(log.failed(3, "away", at(0))).isNotNull();
     assertThat(log.written(at(1))).isNull();
-    assertThat(log.failed(1, "away", at(QUIET))).isEqualTo("Writes fail: away");
+    assertThat(log.failed(1, "away", at(QUIET))).isEqualTo("Writes are failing: away");
     assertThat(log.written(at(2 * QUIET)))
-        .isEqualTo("The store x.db works again, after 1 failed writes");
+        .isEqualTo("The store x.db is working again, after 1 failed writes");
   }
 
   @Test

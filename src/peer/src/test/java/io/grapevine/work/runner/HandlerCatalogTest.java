@@ -159,7 +159,7 @@ class HandlerCatalogTest {
     TestHandler one = TestHandler.withSchema("{}", "{}");
     assertThatThrownBy(() -> new HandlerCatalog(List.of(one, one)))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("two handlers do the work type test");
+        .hasMessageContaining("two handlers are registered for the work type test");
   }
 
   @Test

@@ -538,7 +538,7 @@ class HandlerRunnerTest {
     entered.await();
     assertThatThrownBy(() -> start(runner, FIRST, LONG))
         .isInstanceOf(IllegalStateException.class)
-        .hasMessageContaining("runs already");
+        .hasMessageContaining("is already running");
   }
 
   @Test
@@ -547,7 +547,7 @@ class HandlerRunnerTest {
         .start(
             new StartRun(FIRST, new WorkType("other"), Runs.json("1"), LONG, null, 1, Map.of()),
             heard);
-    assertThat(heard.awaitFailure().detail()).contains("other is not done by this worker");
+    assertThat(heard.awaitFailure().detail()).contains("other is not enabled on this worker");
   }
 
   @Test

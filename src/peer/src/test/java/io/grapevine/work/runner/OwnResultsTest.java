@@ -58,10 +58,10 @@ class OwnResultsTest {
   @Test
   void furtherRunNeedsSpaceForThePayloadsAndResultsOfAll() {
     disk.room = 0;
-    long fitting = folder.quota().room().forFiles() / (2 * SIZE);
+    long fitting = folder.quota().diskSpace().forFiles() / (2 * SIZE);
 
-    assertThat(results.isOneTooMany(ECHO, RESULT, () -> fitting)).isFalse();
-    assertThat(results.isOneTooMany(ECHO, RESULT, () -> fitting + 1)).isTrue();
+    assertThat(results.exceedsDiskSpace(ECHO, RESULT, () -> fitting)).isFalse();
+    assertThat(results.exceedsDiskSpace(ECHO, RESULT, () -> fitting + 1)).isTrue();
   }
 
   @Test
@@ -70,11 +70,11 @@ class OwnResultsTest {
 
     assertThat(results.ranOutTogether(JobSamples.job(1), ECHO, true)).isTrue();
     assertThat(results.ranOutTogether(JobSamples.job(1), ECHO, true)).isFalse();
-    assertThat(results.isOneTooMany(ECHO, RESULT, () -> 1)).isFalse();
-    assertThat(results.isOneTooMany(ECHO, RESULT, () -> 2)).isTrue();
+    assertThat(results.exceedsDiskSpace(ECHO, RESULT, () -> 1)).isFalse();
+    assertThat(results.exceedsDiskSpace(ECHO, RESULT, () -> 2)).isTrue();
 
     results.succeeded(ECHO, RESULT);
-    assertThat(results.isOneTooMany(ECHO, RESULT, () -> 2)).isFalse();
+    assertThat(results.exceedsDiskSpace(ECHO, RESULT, () -> 2)).isFalse();
   }
 
   @Test

@@ -3,26 +3,32 @@ package io.grapevine.job.data;
 import java.io.IOException;
 import java.security.MessageDigest;
 
-/** Bytes together with their SHA-256, by which they are stored and sent. */
+/**
+ * A byte sequence together with its SHA-256 digest, which identifies it in storage and in
+ * transfers.
+ */
 public record Blob(Bytes bytes, Digest digest) {
   public static final Blob EMPTY = of(new byte[0]);
 
-  /** Finds bytes by their digest. */
+  /** Looks up bytes by their digest. */
   @FunctionalInterface
   public interface Source {
-    /** Has no blob, so that every read fails. */
+    /** An empty source, from which every read fails. */
     Source NONE = (_, size) -> Bytes.absent(size);
 
-    /** Never blocks. If the blob is missing, its reads throw a {@link DamagedDataException}. */
+    /**
+     * Opens a blob without blocking. If the blob is missing, reading it throws a {@link
+     * DamagedDataException}.
+     */
     Bytes open(Digest digest, long size);
   }
 
-  /** Digests the bytes, which the caller must not change any more. */
+  /** Creates a blob and computes its digest. The caller must not modify the array afterwards. */
   public static Blob of(byte[] bytes) {
     return new Blob(Bytes.wrap(bytes), Digest.of(bytes));
   }
 
-  /** Digests bytes of any size. */
+  /** Creates a blob from bytes of any size, reading them to compute the digest. */
   public static Blob of(Bytes bytes) throws IOException {
     MessageDigest digest = Digest.sha256();
     bytes.forEachPiece(digest::update);
@@ -34,7 +40,7 @@ public record Blob(Bytes bytes, Digest digest) {
     return bytes.size();
   }
 
-  /** The same blob, read from another source. */
+  /** Returns a copy that reads its bytes from the given source. */
   public Blob from(Source source) {
     return new Blob(source.open(digest, size()), digest);
   }

@@ -14,8 +14,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Immutable bytes. Small ones are on the heap, and equal by content. Large ones are read piece by
- * piece from a {@link Source}, and equal only to others from that source.
+ * An immutable byte sequence. Small instances are held on the heap and compared by content. Large
+ * instances are read in chunks from a {@link Source}, and are equal only if they have the same
+ * source and size.
  */
 public final class Bytes {
   /**
@@ -34,13 +35,13 @@ public final class Bytes {
   private final long size;
   private volatile boolean isDamaged;
 
-  /** The port to storage outside the heap. Implementations must be thread-safe. */
+  /** Provides bytes that are stored outside the heap. Implementations must be thread-safe. */
   @FunctionalInterface
   public interface Source {
     /**
-     * Reads 1 to {@link #MAX_PIECE} bytes from a position before the end.
+     * Reads 1 to {@link #MAX_PIECE} bytes, starting at a position that must be less than the size.
      *
-     * @throws DamagedDataException instead of returning bytes that were not written
+     * @throws DamagedDataException if the stored bytes differ from those that were written
      */
     byte[] read(long position) throws IOException;
   }
@@ -51,7 +52,7 @@ public final class Bytes {
     this.size = size;
   }
 
-  /** Uses the array itself, which the caller must not change any more. */
+  /** Wraps the array without copying it. The caller must not modify it afterwards. */
   public static Bytes wrap(byte[] content) {
     return new Bytes(content, null, content.length);
   }
@@ -61,7 +62,7 @@ public final class Bytes {
     return new Bytes(NONE, source, size);
   }
 
-  /** Stands for bytes of which only the size is known. Reading them fails. */
+  /** Returns a placeholder for bytes of which only the size is known. Reading it fails. */
   public static Bytes absent(long size) {
     return of(
         _ -> {
@@ -70,7 +71,10 @@ public final class Bytes {
         size);
   }
 
-  /** Stands for stored bytes that are known to be damaged. Reading them fails with this message. */
+  /**
+   * Returns a placeholder for stored bytes that are known to be damaged. Reading it fails with the
+   * given message.
+   */
   public static Bytes damaged(String message) {
     Bytes bytes =
         of(
@@ -87,7 +91,7 @@ public final class Bytes {
     return size;
   }
 
-  /** Number of bytes that are on the heap: all or none. */
+  /** Returns the number of bytes held on the heap, which is either the full size or 0. */
   public int heapSize() {
     return content.length;
   }
@@ -97,29 +101,32 @@ public final class Bytes {
     return source;
   }
 
-  /** Whether a read has found these bytes damaged. Large ones are checked as they are read. */
+  /**
+   * Whether an earlier read found these bytes damaged. Large instances are verified as they are
+   * read.
+   */
   public boolean isDamaged() {
     return isDamaged;
   }
 
-  /** Whether these are more than {@link #MAX_PIECE} bytes. */
+  /** Whether the size exceeds {@link #MAX_PIECE} bytes. */
   public boolean isLarge() {
     return size > MAX_PIECE;
   }
 
   /**
-   * All bytes in an array, which the caller must not change. Prefer {@link #stream} for what may be
-   * large.
+   * Returns all bytes as an array, which the caller must not modify. Prefer {@link #stream} for
+   * data that may be large.
    *
    * @throws IllegalStateException if a source has more than {@link #MAX_ARRAY} bytes
-   * @throws UncheckedIOException if it cannot be read
+   * @throws UncheckedIOException if the source cannot be read
    */
   public byte[] array() {
     if (source == null) {
       return content;
     }
     if (size > MAX_ARRAY) {
-      throw new IllegalStateException(size + " bytes are too many for an array; use stream()");
+      throw new IllegalStateException(size + " bytes exceed the maximum array size; use stream()");
     }
     byte[] all = new byte[(int) size];
     try {
@@ -130,12 +137,15 @@ public final class Bytes {
     return all;
   }
 
-  /** The bytes as a text in UTF-8, within the limits of {@link #array}. */
+  /** Decodes the bytes as UTF-8, subject to the same limits as {@link #array}. */
   public String text() {
     return new String(array(), UTF_8);
   }
 
-  /** Reads bytes of any size. The stream skips without reading, and need not be closed. */
+  /**
+   * Opens a stream over bytes of any size. Skipping performs no I/O, and the stream need not be
+   * closed.
+   */
   public InputStream stream() {
     return source == null ? new ByteArrayInputStream(content) : new Pieces();
   }
@@ -149,7 +159,9 @@ public final class Bytes {
     }
   }
 
-  /** Reads 1 to {@link #MAX_PIECE} bytes from a position before the end. */
+  /**
+   * Reads 1 to {@link #MAX_PIECE} bytes, starting at a position that must be less than the size.
+   */
   public byte[] pieceAt(long position) throws IOException {
     try {
       byte[] piece =
@@ -161,7 +173,10 @@ public final class Bytes {
     }
   }
 
-  /** The bytes from one position up to another, which may be past the end. */
+  /**
+   * Returns the bytes between {@code from} (inclusive) and {@code to} (exclusive), which may exceed
+   * the size.
+   */
   public Bytes slice(long from, long to) {
     long end = Math.min(to, size);
     Objects.checkFromToIndex(from, end, size);
@@ -195,7 +210,7 @@ public final class Bytes {
     return Arrays.hashCode(content) + Objects.hashCode(source);
   }
 
-  /** Lower-case hexadecimal of the first 16 bytes on the heap at most. */
+  /** Returns up to the first 16 bytes in lower-case hexadecimal, if they are on the heap. */
   @Override
   public String toString() {
     int shown = Math.min(content.length, 16);
@@ -217,7 +232,9 @@ public final class Bytes {
       return length == 0 ? 0 : current().read(target, offset, length);
     }
 
-    /** Writes whole chunks, where the inherited method would make a system call for each 16 KiB. */
+    /**
+     * Writes full chunks, because the inherited method would make a system call for every 16 KiB.
+     */
     @Override
     public long transferTo(OutputStream out) throws IOException {
       long count = piece.transferTo(out) + size - next;

@@ -3,7 +3,10 @@ package io.grapevine.job.data;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** Stored bytes differ from those that were written. Reading them again does not help. */
+/**
+ * Thrown when stored bytes differ from the bytes that were written. Retrying the read does not
+ * help.
+ */
 public final class DamagedDataException extends IOException {
 
   /**
@@ -13,7 +16,7 @@ public final class DamagedDataException extends IOException {
     super(message);
   }
 
-  /** Whether a failure is such an exception, or wraps one. */
+  /** Whether the throwable or one of its causes is a {@code DamagedDataException}. */
   public static boolean isCauseOf(@Nullable Throwable failure) {
     return failure instanceof DamagedDataException
         || (failure != null && isCauseOf(failure.getCause()));

@@ -10,7 +10,7 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * A SHA-256 digest (FIPS 180-4), with or without a key.
+ * A SHA-256 digest (FIPS 180-4) or an HMAC-SHA256 value.
  *
  * @param hex 64 lower-case hexadecimal digits
  */
@@ -18,7 +18,8 @@ public record Digest(String hex) {
   /** Length of the digest in bytes. */
   public static final int SIZE_BYTES = 32;
 
-  // Hex conversion is hot, since every file of a project has a digest. Lookup tables avoid branch
+  // Hex conversion is a hot path, because a job may have many files and each has a digest. Lookup
+  // tables avoid branch
   // mispredictions on random digits, and are several times as fast as HexFormat under C1.
   private static final byte[] DIGITS = "0123456789abcdef".getBytes(ISO_8859_1);
   private static final byte[] VALUES = new byte[256];
@@ -35,7 +36,8 @@ public record Digest(String hex) {
    */
   public Digest {
     if (hex.length() != 2 * SIZE_BYTES || !isHex(hex)) {
-      throw new IllegalArgumentException("a SHA-256 digest is 64 lower-case hexadecimal digits");
+      throw new IllegalArgumentException(
+          "a SHA-256 digest must be 64 lower-case hexadecimal digits");
     }
   }
 
@@ -47,7 +49,7 @@ public record Digest(String hex) {
     return all >= 0;
   }
 
-  /** Digests the content. */
+  /** Computes the SHA-256 digest of the content. */
   public static Digest of(byte[] content) {
     return ofDigest(sha256().digest(content));
   }
@@ -57,7 +59,7 @@ public record Digest(String hex) {
     try {
       return MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException missing) {
-      throw new IllegalStateException("every Java platform has SHA-256", missing);
+      throw new IllegalStateException("SHA-256 is not available", missing);
     }
   }
 
@@ -72,8 +74,8 @@ public record Digest(String hex) {
   }
 
   /**
-   * The HMAC-SHA256 (RFC 2104) of a content. Without the key, a guess of the content cannot be
-   * checked.
+   * Computes the HMAC-SHA256 (RFC 2104) of the content. Without the key, the result cannot be used
+   * to verify a guess of the content.
    *
    * @param key a key of at least one byte
    */
@@ -83,7 +85,7 @@ public record Digest(String hex) {
       mac.init(new SecretKeySpec(key, mac.getAlgorithm()));
       return ofDigest(mac.doFinal(content));
     } catch (GeneralSecurityException missing) {
-      throw new IllegalStateException("every Java platform has HmacSHA256", missing);
+      throw new IllegalStateException("HmacSHA256 is not available", missing);
     }
   }
 
@@ -92,7 +94,7 @@ public record Digest(String hex) {
     return hmac(key.array(), toBytes());
   }
 
-  /** The 32 bytes. */
+  /** Returns the 32 raw bytes of the digest. */
   public byte[] toBytes() {
     byte[] digits = hex.getBytes(ISO_8859_1);
     byte[] digest = new byte[SIZE_BYTES];

@@ -5,7 +5,10 @@ import java.time.temporal.ChronoUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Reads a duration from a client: {@code 30s} as in the settings, or {@code PT30S} (ISO 8601). */
+/**
+ * Parses a duration given by a client: either {@code 30s}, as in the settings, or {@code PT30S}
+ * (ISO 8601).
+ */
 public final class DurationText {
   /** The short form, as a regular expression. */
   public static final String SHORT_FORM = "^([0-9]{1,9})(ms|s|m|h|d)$";
@@ -15,9 +18,9 @@ public final class DurationText {
   private DurationText() {}
 
   /**
-   * Reads either form.
+   * Parses the short form or the ISO 8601 form.
    *
-   * @throws java.time.DateTimeException if the text has neither
+   * @throws java.time.DateTimeException if the string is in neither form
    */
   public static Duration parse(String text) {
     Matcher parts = SHORT.matcher(text);

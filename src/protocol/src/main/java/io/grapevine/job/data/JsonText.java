@@ -21,7 +21,7 @@ import tools.jackson.core.json.JsonFactory;
 
 /** Checks and formats JSON (RFC 8259) as text. */
 public final class JsonText {
-  /** Deepest nesting of a payload or a result; also the default limit of Jackson. */
+  /** The maximum nesting depth of a payload or result, which matches Jackson's default limit. */
   public static final int MAX_DEPTH = 500;
 
   /** Limits only the nesting depth, because callers have already checked the size of the text. */
@@ -54,12 +54,13 @@ public final class JsonText {
   private JsonText() {}
 
   /**
-   * Parses a text of any size. A string needs no memory unless the caller asks for it. In a text
-   * that is not on the heap, bytes that are not of the character set are an error.
+   * Creates a streaming parser for JSON of any size. String values are not buffered unless the
+   * caller reads them. For input that is not on the heap, bytes that are invalid in the charset
+   * cause an error.
    */
   public static JsonParser parser(Bytes text, Charset charset) {
-    // A text on the heap is parsed from a String, because allocating a Reader's buffers would
-    // dominate the time for a small one.
+    // Input on the heap is parsed from a String, because allocating a Reader's buffers would
+    // dominate the parse time of small documents.
     return text.source() == null
         ? STREAMS.createParser(ObjectReadContext.empty(), new String(text.array(), charset))
         : STREAMS.createParser(
@@ -92,7 +93,10 @@ public final class JsonText {
     return isValue(text, MAX_DEPTH);
   }
 
-  /** Whether the bytes are UTF-8 and exactly one JSON value of at most this many levels. */
+  /**
+   * Whether the bytes are valid UTF-8 and contain exactly one JSON value, nested at most {@code
+   * maxDepth} levels deep.
+   */
   public static boolean isValue(byte[] text, int maxDepth) {
     try (JsonParser parser =
         FACTORY.createParser(
@@ -131,7 +135,10 @@ public final class JsonText {
     return flat;
   }
 
-  /** A JSON string. Lone surrogates become question marks when it is encoded. */
+  /**
+   * Quotes and escapes a string as JSON. Unpaired surrogates become question marks when the result
+   * is encoded.
+   */
   public static String quoted(String text) {
     StringBuilder out = new StringBuilder(text.length() + 2).append('"');
     JsonStringEncoder.getInstance().quoteAsString(text, out);
@@ -139,8 +146,8 @@ public final class JsonText {
   }
 
   /**
-   * Reads to the end of the current string. Jackson 3.0, which Spring Boot 4.0 brings, can do that
-   * only by holding the string in memory.
+   * Skips the rest of the current string value. Jackson 3.0, which ships with Spring Boot 4.0, can
+   * do this only by buffering the string in memory.
    */
   public static void skipString(JsonParser parser) {
     if (parser.version().getMinorVersion() == 0) {

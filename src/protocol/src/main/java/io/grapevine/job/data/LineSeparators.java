@@ -9,7 +9,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
  * no parser and changes no value.
  */
 public final class LineSeparators {
-  // The bytes of UTF-8, each as one character of ISO 8859-1.
+  // The UTF-8 encodings of the separators, with each byte written as one ISO 8859-1 character.
   private static final String NEXT_LINE = "\302\205";
   private static final String LINE_SEPARATOR = "\342\200\250";
   private static final String PARAGRAPH_SEPARATOR = "\342\200\251";

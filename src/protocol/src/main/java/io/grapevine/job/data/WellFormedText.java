@@ -1,8 +1,8 @@
 package io.grapevine.job.data;
 
 /**
- * Removes from texts what UTF-8 or PostgreSQL cannot represent: unpaired surrogates and NUL
- * characters.
+ * Detects and replaces characters that UTF-8 or PostgreSQL cannot represent: unpaired surrogates
+ * and NUL.
  */
 public final class WellFormedText {
   private static final char REPLACEMENT = '\uFFFD';
@@ -14,7 +14,7 @@ public final class WellFormedText {
     return indexOfFault(text, 0) < 0;
   }
 
-  /** The same text with U+FFFD in place of each character that is not allowed. */
+  /** Returns the string with every disallowed character replaced by U+FFFD. */
   public static String of(String text) {
     int at = indexOfFault(text, 0);
     if (at < 0) {
@@ -28,8 +28,8 @@ public final class WellFormedText {
   }
 
   /**
-   * The same text, well formed and shortened to a limit. An ellipsis replaces the middle, since an
-   * error often has its cause at the end.
+   * Returns the string, made well formed and shortened to {@code maxLength}. An ellipsis replaces
+   * the middle, since an error message often states its cause at the end.
    *
    * @param maxLength the maximum length in characters, at least 3
    */

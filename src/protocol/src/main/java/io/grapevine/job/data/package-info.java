@@ -1,4 +1,4 @@
-/** Bytes, digests and text, on which the other values of a job are built. */
+/** Basic types for bytes, digests and text, on which the other job values are built. */
 @NullMarked
 package io.grapevine.job.data;
 

@@ -20,14 +20,17 @@ import org.jspecify.annotations.Nullable;
  *
  * @param name the name of the peer, see {@link #isName}; empty if it has none. Not verified, and
  *     not unique
- * @param workTypes what the peer does at the moment; empty for a peer without a worker
+ * @param workTypes the work types that the peer currently accepts; empty for a peer without a
+ *     worker
  * @param load the load of the peer's worker, or null if it has no worker
  * @param version the version of its software
  * @param attributes the attributes of the machine, such as its processors and its memory
  * @param interval the mean time between its announcements, see {@link #intervalAmong}
- * @param pausedFor the rest of the time for which its owner has paused it; zero if it is not paused
- * @param capabilities the optional parts of the protocol that the peer has, among them unknown ones
- * @param obstacles the types that a fault keeps the peer from doing, each with the reason
+ * @param pausedFor the remaining time for which the peer's owner has paused it; zero if it is not
+ *     paused
+ * @param capabilities the optional protocol features that the peer supports, possibly including
+ *     unknown ones
+ * @param obstacles the work types that the peer cannot run because of a fault, each with the reason
  */
 public record Announcement(
     PeerId peer,
@@ -40,7 +43,7 @@ public record Announcement(
     Duration pausedFor,
     List<String> capabilities,
     Map<WorkType, String> obstacles) {
-  /** The capability of a peer that subscribes to the outcomes, and serves its ledger. */
+  /** The capability of a peer that subscribes to outcomes and serves its ledger. */
   public static final String LEDGER = "ledger";
 
   /** The maximum length of a peer's name. */
@@ -55,10 +58,13 @@ public record Announcement(
   /** The target time between consecutive announcements across the whole network. */
   private static final Duration NETWORK_GAP = Duration.ofMillis(200);
 
-  /** The longest time between two announcements of a work type that several peers have. */
+  /**
+   * The target for the longest gap between two announcements of the same work type, across all
+   * peers that support it.
+   */
   private static final Duration TYPE_GAP = Duration.ofSeconds(5);
 
-  /** Copies the collections, and brings the interval into its range. */
+  /** Copies the collections, and clamps the interval to its range. */
   public Announcement {
     workTypes = Collections.unmodifiableSortedSet(new TreeSet<>(workTypes));
     obstacles = Collections.unmodifiableMap(new TreeMap<>(obstacles));
@@ -67,13 +73,13 @@ public record Announcement(
   }
 
   /**
-   * The interval at which a peer announces itself. Every peer hears every announcement, so the
-   * interval grows with the network, as that of RTCP does (RFC 3550, section 6.2): all peers
-   * together send five a second. A peer with a rare work type sends more often, because requesters
-   * find the workers of a type by their announcements.
+   * Returns the interval at which a peer announces itself. Every peer receives every announcement,
+   * so the interval grows with the network size, as in RTCP (RFC 3550, section 6.2): all peers
+   * together send five per second. A peer with a rare work type announces more often, because
+   * requesters discover the workers of a type through their announcements.
    *
    * @param peers the size of the network
-   * @param alike the number of peers that have the rarest work type of this peer
+   * @param alike the number of peers that support this peer's rarest work type
    */
   public static Duration intervalAmong(int peers, int alike) {
     return inRange(Math.min(NETWORK_GAP.toMillis() * peers, TYPE_GAP.toMillis() * alike));
@@ -83,7 +89,9 @@ public record Announcement(
     return Duration.ofMillis(Math.clamp(millis, MIN_INTERVAL.toMillis(), MAX_INTERVAL.toMillis()));
   }
 
-  /** Whether the peer announces itself less often than in a small network. */
+  /**
+   * Whether the peer is in a large network, as shown by an interval above {@link #MIN_INTERVAL}.
+   */
   public boolean isOfLargeNetwork() {
     return interval.compareTo(MIN_INTERVAL) > 0;
   }
@@ -99,13 +107,13 @@ public record Announcement(
         && text.chars().allMatch(character -> character >= ' ' && character <= '~');
   }
 
-  /** Returns this announcement with these capabilities in place of its own. */
+  /** Returns a copy with the given capabilities. */
   public Announcement withCapabilities(List<String> others) {
     return new Announcement(
         peer, name, workTypes, load, version, attributes, interval, pausedFor, others, obstacles);
   }
 
-  /** Returns this announcement without capabilities, and with only some of its types. */
+  /** Returns a copy that has no capabilities, and only the work types that match the predicate. */
   public Announcement onlyAsWorkerOf(Predicate<WorkType> isKept) {
     SortedSet<WorkType> types = new TreeSet<>(workTypes);
     Map<WorkType, String> faults = new TreeMap<>(obstacles);

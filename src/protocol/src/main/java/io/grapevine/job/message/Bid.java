@@ -8,17 +8,17 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A worker's answer to an offer: it reserves slots for the requester's jobs of this kind.
+ * A worker's answer to an offer: it reserves slots for the jobs that the offer describes.
  *
  * @param offer the id of the offer
- * @param worker the bidder; proven by the stream on which the bid came
- * @param reservation the id of the reserved slots, which the awards quote
+ * @param worker the bidder, authenticated by the stream on which the bid arrived
+ * @param reservation the id of the reserved slots, which awards refer to
  * @param slots the number of slots, 1 to {@value #MAX_SLOTS}
- * @param inUse the number of further slots in which such jobs of this requester run; null if the
- *     worker does not report it
- * @param validFor how long the slots are reserved, from receipt
+ * @param inUse the number of additional slots that are already running such jobs for this
+ *     requester; null if the worker does not report it
+ * @param validFor how long the slots are reserved, counted from when the bid is received
  * @param maxPayloadSize the largest payload that the worker accepts, in bytes
- * @param runTime how long such a job takes there; absent if the worker has not done one yet
+ * @param runTime the typical run time of such a job on the worker; null if it has not run one yet
  */
 public record Bid(
     long offer,
@@ -35,7 +35,8 @@ public record Bid(
   public static final int MAX_SLOTS = 1_000;
 
   /**
-   * The most short jobs of one kind that a worker holds for a requester beyond the running ones.
+   * The maximum number of short jobs of one kind that a worker holds for a requester, in addition
+   * to the running ones.
    */
   public static final int MAX_HELD = 64;
 
@@ -44,10 +45,12 @@ public record Bid(
    */
   public Bid {
     if (slots < 1 || slots > MAX_SLOTS || maxPayloadSize < 0) {
-      throw new IllegalArgumentException("a bid has 1 to " + MAX_SLOTS + " slots");
+      throw new IllegalArgumentException(
+          "a bid must have 1 to " + MAX_SLOTS + " slots and a non-negative maxPayloadSize");
     }
     if (!validFor.isPositive() || (runTime != null && runTime.isNegative())) {
-      throw new IllegalArgumentException("a bid is valid for some time, and a job takes some");
+      throw new IllegalArgumentException(
+          "validFor must be positive, and runTime must not be negative");
     }
   }
 }

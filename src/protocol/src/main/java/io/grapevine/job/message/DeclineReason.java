@@ -8,7 +8,10 @@ public enum DeclineReason {
   NO_CAPACITY,
   /** The worker is shutting down. */
   SHUTTING_DOWN,
-  /** The attempt ran here before and its result is gone; it does not run twice. */
+  /**
+   * The attempt already ran on this worker, and its result is no longer available. An attempt never
+   * runs twice.
+   */
   ALREADY_ENDED,
   /** The award does not match the offer. */
   INVALID,

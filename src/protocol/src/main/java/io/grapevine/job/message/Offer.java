@@ -13,14 +13,15 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * A requester's call for slots for its waiting jobs of one kind. Workers answer with a {@link Bid}
- * or a {@link Refusal}. An offer reveals nothing about the payloads.
+ * A request for slots, covering a requester's waiting jobs that have the same work type and hard
+ * requirements. Workers answer with a {@link Bid} or a {@link Refusal}. An offer reveals nothing
+ * about the payloads.
  *
- * @param id an id that is unique for this requester, also after a restart
+ * @param id an id that is unique for this requester, even across restarts
  * @param requester the peer that gets the bids
  * @param jobs the number of waiting jobs, 1 to {@value #MAX_JOBS}
  * @param priority the highest priority among the waiting jobs
- * @param sample the part of the workers that may answer
+ * @param sample the subset of workers that may respond
  * @param requirements the conditions that a worker must meet; at most {@value
  *     Requirements#MAX_COUNT}
  * @param workers the only workers that may answer; empty for any
@@ -46,7 +47,7 @@ public record Offer(
     requirements = List.copyOf(requirements);
     workers = Collections.unmodifiableSet(new TreeSet<>(workers));
     if (jobs < 1 || jobs > MAX_JOBS) {
-      throw new IllegalArgumentException("an offer is for 1 to %s jobs".formatted(MAX_JOBS));
+      throw new IllegalArgumentException("an offer must be for 1 to %s jobs".formatted(MAX_JOBS));
     }
     if (requirements.size() > Requirements.MAX_COUNT || workers.size() > JobOptions.MAX_WORKERS) {
       throw new IllegalArgumentException("an offer has too many requirements or workers");

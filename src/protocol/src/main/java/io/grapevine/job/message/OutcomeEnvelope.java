@@ -6,13 +6,13 @@ import io.grapevine.libp2p.peer.PeerId;
 import java.util.List;
 
 /**
- * Outcomes of one requester under one signature.
+ * A batch of one requester's outcomes, covered by a single signature.
  *
  * @param signed the envelope as it is sent and stored
  * @param outcomes at least one outcome, in the order of the envelope
  */
 public record OutcomeEnvelope(Bytes signed, List<Outcome> outcomes) {
-  /** The signer. */
+  /** Returns the requester that signed the envelope. */
   public PeerId requester() {
     return outcomes.getFirst().requester();
   }

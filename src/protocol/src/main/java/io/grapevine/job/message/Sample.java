@@ -6,22 +6,27 @@ import io.grapevine.libp2p.peer.PeerId;
  * The peers that may answer an offer, so that the number of answers does not grow with the network.
  *
  * <p>Each peer has a fixed {@link #position} on a ring, as in consistent hashing, and a sample is
- * an arc of that ring. A requester keeps the start of its arc almost still. So its offers reach the
- * same workers, with which it is connected already, and a wider sample contains the narrower one.
+ * an arc of that ring. A requester moves the start of its arc only slowly. Its offers therefore
+ * reach the same workers, to which it is already connected, and a wider sample contains the
+ * narrower one.
  *
- * <p>The hash is 64-bit FNV-1a followed by the finaliser of MurmurHash3. It spreads evenly and is
- * not meant to withstand an adversary: a peer that picks its own key can pick its position.
+ * <p>The hash is 64-bit FNV-1a followed by the finaliser of MurmurHash3. It distributes peers
+ * evenly, but is not meant to withstand an adversary: a peer that picks its own key can pick its
+ * position.
  *
  * @param start the first position of the arc, from 0 to below {@value #RING}
  * @param width the number of positions in the arc, 1 to {@value #RING}
- * @param refusalWidth the number of positions from the start whose workers also answer if they
- *     cannot do the jobs, 1 to {@code width}
+ * @param refusalWidth the length of the initial part of the arc in which workers also send a
+ *     refusal if they cannot run the jobs, 1 to {@code width}
  */
 public record Sample(int start, int width, int refusalWidth) {
-  /** The number of positions on the ring, so a width is a share of the peers in millionths. */
+  /**
+   * The number of positions on the ring. A width is therefore a fraction of all peers, in
+   * millionths.
+   */
   public static final int RING = 1_000_000;
 
-  /** Every peer answers. */
+  /** The sample that includes every peer. */
   public static final Sample ALL = new Sample(0, RING, RING);
 
   private static final long FNV_OFFSET_BASIS = 0xcbf29ce484222325L;
@@ -33,7 +38,7 @@ public record Sample(int start, int width, int refusalWidth) {
   public Sample {
     if (start < 0 || start >= RING || refusalWidth < 1 || width < refusalWidth || width > RING) {
       throw new IllegalArgumentException(
-          "a sample starts below %s, and has 1 <= refusal width <= width <= %s"
+          "a sample requires 0 <= start < %s and 1 <= refusal width <= width <= %s"
               .formatted(RING, RING));
     }
   }
@@ -43,7 +48,7 @@ public record Sample(int start, int width, int refusalWidth) {
     return width == RING || distance(peer) < width;
   }
 
-  /** Whether the peer should say so if it cannot do the jobs. */
+  /** Whether the peer should send a refusal if it cannot run the jobs. */
   public boolean wantsRefusalOf(PeerId peer) {
     return distance(peer) < refusalWidth;
   }
@@ -52,7 +57,7 @@ public record Sample(int start, int width, int refusalWidth) {
     return Math.floorMod(position(peer) - start, RING);
   }
 
-  /** The place of a peer on the ring. */
+  /** Returns the position of a peer on the ring. */
   public static int position(PeerId peer) {
     return (int) Long.remainderUnsigned(finish(FNV_OFFSET_BASIS, peer), RING);
   }

@@ -1,4 +1,4 @@
-/** What peers tell each other: offers, bids, announcements and signed outcomes. */
+/** Messages that peers exchange: offers, bids, announcements and signed outcomes. */
 @NullMarked
 package io.grapevine.job.message;
 

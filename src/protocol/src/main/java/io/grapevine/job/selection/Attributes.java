@@ -32,12 +32,13 @@ public record Attributes(SortedMap<String, String> values) {
   /**
    * Copies the values.
    *
-   * @throws IllegalArgumentException if there are too many, or one is too long
+   * @throws IllegalArgumentException if there are too many attributes, or a name or value is
+   *     invalid
    */
   public Attributes {
     values = Collections.unmodifiableSortedMap(new TreeMap<>(values));
     if (values.size() > MAX_COUNT) {
-      throw new IllegalArgumentException("a worker has at most " + MAX_COUNT + " attributes");
+      throw new IllegalArgumentException("a worker can have at most " + MAX_COUNT + " attributes");
     }
     values.forEach(Attributes::check);
   }
@@ -53,14 +54,14 @@ public record Attributes(SortedMap<String, String> values) {
   static void check(String name, String value) {
     if (name.isBlank() || name.length() > MAX_NAME_LENGTH) {
       throw new IllegalArgumentException(
-          "the name of an attribute has 1 to " + MAX_NAME_LENGTH + " characters");
+          "an attribute name must have 1 to " + MAX_NAME_LENGTH + " characters");
     }
     if (value.length() > MAX_VALUE_LENGTH) {
       throw new IllegalArgumentException(
-          "the value of an attribute has at most " + MAX_VALUE_LENGTH + " characters");
+          "an attribute value must have at most " + MAX_VALUE_LENGTH + " characters");
     }
     if (!isPrintable(name) || !isPrintable(value)) {
-      throw new IllegalArgumentException("attributes are of printable ASCII characters");
+      throw new IllegalArgumentException("attributes must contain only printable ASCII characters");
     }
   }
 

@@ -2,16 +2,22 @@ package io.grapevine.job.selection;
 
 /** Why the scheduler chose a worker among the eligible ones. */
 public enum ChoiceReason {
-  /** The job names it as its preferred worker. */
+  /** The job specifies this worker as its preferred worker. */
   PREFERRED,
-  /** No other worker was known to have room. */
+  /** No other worker was known to have spare capacity. */
   ONLY_AVAILABLE,
-  /** Its result was expected first. Missing a soft requirement counts like being slower. */
+  /**
+   * This worker was expected to deliver the result first. Missing a soft requirement is penalized
+   * like a longer run time.
+   */
   SOONEST,
-  /** Several results were expected equally soon, and none of those workers was less loaded. */
+  /** Several workers were expected to finish equally soon, and this one had the lowest load. */
   LEAST_LOADED,
-  /** It had done the least work, and the policy is {@link SelectionPolicy#FAIR}. */
+  /** This worker had done the least work, and the policy is {@link SelectionPolicy#FAIR}. */
   LEAST_WORK,
-  /** It had no free slot, but was expected to finish first among those that could hold the job. */
+  /**
+   * This worker had no free slot, but was expected to finish first among those that could hold the
+   * job.
+   */
   SHORTEST_QUEUE
 }

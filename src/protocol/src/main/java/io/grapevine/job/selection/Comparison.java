@@ -19,12 +19,15 @@ public enum Comparison {
   /** Both values are numbers, and the worker's is at most the required one. */
   AT_MOST,
   /**
-   * Like {@link #AT_LEAST}, and the job uses this much of the attribute while it runs. All jobs of
-   * a worker together never use more than it has.
+   * Like {@link #AT_LEAST}, but the job also consumes the required amount while it runs. The jobs
+   * on a worker never consume more in total than the worker has.
    */
   USES;
 
-  /** Longer texts do not count as numbers, because arithmetic with them could be expensive. */
+  /**
+   * The maximum length of a string that is parsed as a number, because arithmetic on longer ones
+   * could be expensive.
+   */
   private static final int MAX_NUMBER_LENGTH = 32;
 
   /** Whether the attribute, which may be absent, meets the requirement. */

@@ -4,7 +4,7 @@ import io.grapevine.job.message.Bid;
 import java.time.Instant;
 
 /**
- * What a job's history keeps of one worker's answer to an offer.
+ * A worker's response to an offer, as recorded in a job's history.
  *
  * @param offer the id of the offer
  * @param at when the answer reached the requester

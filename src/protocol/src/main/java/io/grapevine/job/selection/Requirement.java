@@ -14,7 +14,7 @@ public record Requirement(String attribute, Comparison comparison, String value)
               .formatted(
                   comparison,
                   switch (comparison) {
-                    case CONTAINS -> "one value without commas and outer spaces";
+                    case CONTAINS -> "one value without commas or surrounding spaces";
                     case USES -> "a number above 0";
                     default -> "a number";
                   },
@@ -22,7 +22,7 @@ public record Requirement(String attribute, Comparison comparison, String value)
     }
   }
 
-  /** Whether a worker with these attributes fits. */
+  /** Whether a worker with the given attributes meets this requirement. */
   public boolean isMetBy(Attributes attributes) {
     return comparison.isMet(attributes.find(attribute), value);
   }

@@ -23,11 +23,13 @@ public record Requirements(List<Requirement> hard, List<Requirement> soft) {
     hard = List.copyOf(hard);
     soft = List.copyOf(soft);
     if (hard.size() + soft.size() > MAX_COUNT) {
-      throw new IllegalArgumentException("a job has at most " + MAX_COUNT + " requirements");
+      throw new IllegalArgumentException("a job can have at most " + MAX_COUNT + " requirements");
     }
   }
 
-  /** Share of the soft requirements that are met, 0 to 1; 1 if there are none. */
+  /**
+   * Returns the fraction of the soft requirements that are met, from 0 to 1; 1 if there are none.
+   */
   public double score(Attributes attributes) {
     long met = soft.stream().filter(requirement -> requirement.isMetBy(attributes)).count();
     return soft.isEmpty() ? 1 : (double) met / soft.size();

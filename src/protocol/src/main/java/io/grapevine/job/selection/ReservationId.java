@@ -4,14 +4,14 @@ import java.util.HexFormat;
 import java.util.random.RandomGenerator;
 
 /**
- * Identifies a worker's bid. The worker draws it at random for each bid, so that bids from before
- * and after a restart differ. The requester quotes it in every award on the bid.
+ * Identifies a worker's bid. The worker generates a random id for each bid, so that ids are not
+ * reused after a restart. The requester includes the id in every award that uses the bid.
  */
 public record ReservationId(long value) {
   /** No reservation. No bid has this value. */
   public static final ReservationId NONE = new ReservationId(0);
 
-  /** A new random id. */
+  /** Generates a random id. */
   public static ReservationId draw(RandomGenerator random) {
     long value = random.nextLong();
     while (value == NONE.value) {
@@ -20,7 +20,7 @@ public record ReservationId(long value) {
     return new ReservationId(value);
   }
 
-  /** Sixteen hexadecimal digits. */
+  /** Returns the id as 16 hexadecimal digits. */
   @Override
   public String toString() {
     return HexFormat.of().toHexDigits(value);

@@ -28,18 +28,20 @@ import org.jspecify.annotations.Nullable;
  * Decides which waiting job is next, so that no priority starves and no client can crowd out the
  * others.
  *
- * <p>Priorities get their {@link PriorityShares}. Within a priority, the client that has waited
- * longest since its last start is next, with its oldest job. So a job costs a turn only when it is
- * given a slot. For example, Ada has 1 000 jobs waiting when Bob submits three. They alternate with
- * hers, however many others he has cancelled.
+ * <p>Starts are divided among the priorities according to {@link PriorityShares}. Within a
+ * priority, the next job is the oldest job of the client that has waited longest since its last
+ * start. A client therefore uses up a turn only when one of its jobs gets a slot. For example, Ada
+ * has 1 000 jobs waiting when Bob submits three. Bob's jobs alternate with Ada's, no matter how
+ * many other jobs he has cancelled.
  *
- * <p>Turns are counted separately for each thing that jobs compete for: the slots of a kind, the
- * rate limit of a type, and the memory of the requester. So a busy kind does not change the order
- * within another.
+ * <p>Turns are counted separately for each resource that jobs compete for: the slots of a kind, the
+ * rate limit of a type, and the memory of the requester. So heavy use of one kind of job does not
+ * change the order of the clients for another kind.
  *
- * <p>Each job is in a {@link KindQueue} with the jobs that need the same workers. If the head of
- * one cannot start, the caller can {@link #skip} it, and {@link #next} goes on with the others. A
- * job keeps its {@link Place} when it has to wait again, so a retry does not go to the back.
+ * <p>Each job is in a {@link KindQueue} with the jobs that need the same workers. If the first job
+ * of such a queue cannot start, the caller can {@link #skip} the queue, and {@link #next} continues
+ * with the others. A job keeps its {@link Place} when it has to wait again, so a retry does not go
+ * to the back.
  */
 public final class FairQueue {
   private static final int MAX_CLIENTS = 10_000;
@@ -60,9 +62,9 @@ public final class FairQueue {
   private long clock;
 
   /**
-   * The place of a job, which it keeps when it waits again.
+   * A job's position in the queue, which it retains when it has to wait again.
    *
-   * @param since when it began to wait, by the queue's logical clock
+   * @param since when the job started waiting, according to the queue's logical clock
    * @param serial a serial number that orders jobs with the same {@code since}
    */
   public record Place(Priority priority, long since, long serial) {}
@@ -77,13 +79,13 @@ public final class FairQueue {
 
   FairQueue() {}
 
-  /** A place behind all others. */
+  /** Returns a new position at the back of the queue. */
   public Place newPlace(JobSpec job) {
     clock++;
     return new Place(job.options().priority(), clock, clock);
   }
 
-  /** A place for a job that has waited as long as the one at this place, and comes after it. */
+  /** Returns a position directly behind the given one, with the same waiting time. */
   public Place behind(Place place) {
     return new Place(place.priority(), place.since(), ++clock);
   }
@@ -109,7 +111,7 @@ public final class FairQueue {
     state.add(entry);
   }
 
-  /** Removes a job at any place; does nothing if it does not wait. */
+  /** Removes a job from any position; does nothing if the job is not waiting. */
   public void remove(JobId job) {
     Entry entry = entries.remove(job);
     if (entry != null) {
@@ -126,7 +128,10 @@ public final class FairQueue {
     }
   }
 
-  /** Counts the turns of a job that starts, or of so many that a lane stands for. */
+  /**
+   * Counts the given number of job starts against the fair shares of a job's or lane's client and
+   * priority.
+   */
   public void countStarts(JobId job, int starts) {
     Entry entry = entries.get(job);
     if (entry != null) {
@@ -142,7 +147,7 @@ public final class FairQueue {
     }
   }
 
-  /** The next job of these kinds; empty if all their queues are skipped. */
+  /** The next job among the given kinds; empty if all their queues are skipped. */
   public Optional<JobId> next(Collection<Kind> among) {
     Map<WorkType, Entry> firsts = new LinkedHashMap<>();
     for (Kind kind : among) {
@@ -188,7 +193,7 @@ public final class FairQueue {
     }
   }
 
-  /** The kinds that have got a job, or have lost their last one, since the previous call. */
+  /** Returns the kinds that have gained a job, or lost their last job, since the previous call. */
   public Set<Kind> takeTouched() {
     Set<Kind> taken = touched;
     touched = new LinkedHashSet<>();
@@ -217,8 +222,9 @@ public final class FairQueue {
   }
 
   /**
-   * How many of some starts one turn may take. That is an even part, or one while several
-   * priorities wait, because their shares hold only for single starts.
+   * Returns how many jobs a single queue entry may start in one turn, out of the given total. This
+   * is an equal share, or 1 if several priorities are waiting, because the priority shares are
+   * accurate only if jobs start one at a time.
    */
   public int partOf(Kind kind, int starts) {
     Collection<Integer> rivals = requireNonNull(kinds.get(kind)).priorities.values();
@@ -235,12 +241,15 @@ public final class FairQueue {
     return requireNonNull(kinds.get(entry.queue().kind()));
   }
 
-  /** Orders jobs that compete for one thing, by who has had it lately. */
+  /**
+   * Orders jobs that compete for one resource, by priority share and then by the least recently
+   * served client.
+   */
   private static final class Turns implements Comparator<Entry> {
     final PriorityShares shares = new PriorityShares();
     final BoundedMap<Account, Long> lastStarts = new BoundedMap<>(MAX_CLIENTS);
 
-    /** For the turns of a type, the number of its kinds that wait. */
+    /** The number of kinds with waiting jobs. Used only for the turns of a work type. */
     int kinds;
 
     Head headOf(Entry entry) {
@@ -256,17 +265,20 @@ public final class FairQueue {
     }
   }
 
-  /** The first job of a line, and since when its client has waited for a start. */
+  /**
+   * The first job of a {@link Line}, and the logical time since which its client has been waiting
+   * for a start.
+   */
   private record Head(long since, Entry entry) {
     static final Comparator<Head> ORDER =
         Comparator.comparingLong(Head::since).thenComparing(Head::entry, BY_PLACE);
   }
 
-  /** The jobs of one queue and priority. */
+  /** The waiting jobs that share a {@link KindQueue} and a priority. */
   private static final class Line {
     final SortedSet<Entry> jobs = new TreeSet<>(BY_PLACE);
 
-    /** Absent while the line is skipped. */
+    /** The first job that is not skipped, or null if there is none. */
     @Nullable Head head;
   }
 
@@ -277,7 +289,7 @@ public final class FairQueue {
     final Map<Account, Map<KindQueue, Line>> lines = new LinkedHashMap<>();
     final Map<Priority, SortedSet<Head>> heads = new EnumMap<>(Priority.class);
 
-    // The numbers of entries.
+    // Entry counts per queue and per priority.
     final Map<KindQueue, Integer> queues = new LinkedHashMap<>();
     final Map<Priority, Integer> priorities = new EnumMap<>(Priority.class);
 
@@ -333,7 +345,7 @@ public final class FairQueue {
 
     void reorder(Line line) {
       if (line.head != null) {
-        headsBeside(line.head).remove(line.head);
+        headsWithPriorityOf(line.head).remove(line.head);
         line.head = null;
       }
       if (line.jobs.isEmpty() || skipped.contains(line.jobs.first().queue())) {
@@ -342,13 +354,13 @@ public final class FairQueue {
       for (Entry entry : line.jobs) {
         if (!passedOver.contains(entry.job())) {
           line.head = turns.headOf(entry);
-          headsBeside(line.head).add(line.head);
+          headsWithPriorityOf(line.head).add(line.head);
           return;
         }
       }
     }
 
-    private SortedSet<Head> headsBeside(Head head) {
+    private SortedSet<Head> headsWithPriorityOf(Head head) {
       return heads.computeIfAbsent(head.entry().place().priority(), _ -> new TreeSet<>(Head.ORDER));
     }
   }

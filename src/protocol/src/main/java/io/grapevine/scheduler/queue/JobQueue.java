@@ -9,46 +9,49 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The unfinished jobs that a requester has in memory, within limits for their number and size. A
- * job enters when it is accepted or claimed, {@link #await} lets it wait for a slot, and it is
- * active while it has a worker.
+ * job enters when it is accepted or claimed, is queued for a slot by {@link #await}, and is active
+ * while it has a worker.
  */
 public final class JobQueue {
 
   private final Map<JobId, Entry> entries = new LinkedHashMap<>();
   private final FairQueue queue = new FairQueue();
-  private final Room active;
-  private final Room waiting;
+  private final Quota active;
+  private final Quota waiting;
 
-  /** A job, its place in the queue, and the room in which it is counted. */
-  private record Entry(JobSpec job, FairQueue.Place place, Room room) {}
+  /** A job, its position in the queue, and the quota that it counts against. */
+  private record Entry(JobSpec job, FairQueue.Place place, Quota quota) {}
 
   public JobQueue(JobQueueLimits limits) {
-    this.active = new Room(limits.maxActive(), limits.maxActiveBytes());
+    this.active = new Quota(limits.maxActive(), limits.maxActiveBytes());
 
-    this.waiting = new Room(limits.maxWaiting(), limits.maxWaitingBytes());
+    this.waiting = new Quota(limits.maxWaiting(), limits.maxWaitingBytes());
   }
 
-  /** Whether one more job can wait here. The last one that fits may exceed the bytes. */
-  public boolean hasRoom() {
+  /**
+   * Whether another waiting job can be added. The last job that is admitted may exceed the byte
+   * limit.
+   */
+  public boolean hasCapacity() {
     return waiting.isBelow(1);
   }
 
   /** Whether the waiting jobs use less than half of their limits. */
-  public boolean hasRoomToSpare() {
+  public boolean isLessThanHalfFull() {
     return waiting.isBelow(2);
   }
 
-  /** Adds a job behind the others of its client. Ends with {@link #leave}. */
+  /** Adds a job behind its client's other jobs. Must be paired with {@link #leave}. */
   public void enter(JobSpec job) {
     enter(job, queue.newPlace(job));
   }
 
-  /** Adds a job at a place that was reserved for it. */
+  /** Adds a job at a position that was reserved for it. */
   public void enter(JobSpec job, FairQueue.Place place) {
     put(new Entry(job, place, waiting));
   }
 
-  /** Adds an entry, in place of an earlier one of its job. */
+  /** Adds an entry, replacing any earlier entry for the same job. */
   private void put(Entry entry) {
     count(entries.put(entry.job().id(), entry), -1);
     count(entry, 1);
@@ -56,11 +59,11 @@ public final class JobQueue {
 
   private void count(@Nullable Entry entry, int change) {
     if (entry != null) {
-      entry.room().add(change, entry.job().payload().bytes().heapSize());
+      entry.quota().add(change, entry.job().payload().bytes().heapSize());
     }
   }
 
-  /** Lets a job that has entered wait for a slot, in the place that it had before. */
+  /** Queues a previously added job for a slot, at its original position. */
   public void await(JobId job, KindQueue kindQueue) {
     Entry entry = entries.get(job);
     if (entry != null) {
@@ -68,7 +71,10 @@ public final class JobQueue {
     }
   }
 
-  /** The jobs that wait for a slot. They join it with {@link #await}. */
+  /**
+   * Returns the queue of jobs that are waiting for a slot. Jobs are added to it with {@link
+   * #await}.
+   */
   public FairQueue fairQueue() {
     return queue;
   }
@@ -76,28 +82,32 @@ public final class JobQueue {
   /** Whether the limits allow this job to have a worker. */
   public boolean mayStart(JobId job) {
     Entry entry = entries.get(job);
-    return active.isBelow(1) || (entry != null && entry.room() == active);
+    return active.isBelow(1) || (entry != null && entry.quota() == active);
   }
 
-  /** How many more jobs like this one may become active. The last one may exceed the bytes. */
-  public int roomForActive(JobSpec like) {
+  /**
+   * Returns how many more jobs like the given one may become active. The last one may exceed the
+   * byte limit.
+   */
+  public int remainingActiveCapacity(JobSpec like) {
     long fitting = Math.ceilDiv(active.maxBytes - active.bytes, expectedBytes(like));
     return (int) Math.min(active.maxJobs - (long) active.jobs, fitting);
   }
 
   /**
-   * Counts jobs as active while they are on their way from the store. A negative count undoes that.
+   * Counts jobs as active while they are being claimed from the store. A negative count undoes
+   * this.
    */
   public void expect(JobSpec like, int count) {
     active.add(count, expectedBytes(like));
   }
 
-  /** Of a larger payload, only a piece is in memory. */
+  /** Estimates a job's memory use. At most one chunk of a large payload is in memory. */
   private static long expectedBytes(JobSpec job) {
     return Math.clamp(job.payload().size(), 1, Bytes.MAX_PIECE);
   }
 
-  /** The job gets a slot. */
+  /** Marks a job as active, because it has been given a slot. */
   public void start(JobId job) {
     Entry entry = entries.get(job);
     if (entry != null) {
@@ -107,21 +117,21 @@ public final class JobQueue {
     }
   }
 
-  /** The job has lost its worker, so it no longer counts as active. */
+  /** Marks a job as waiting again, because it has lost its worker. */
   public void stop(JobId job) {
     Entry entry = entries.get(job);
-    if (entry != null && entry.room() == active) {
+    if (entry != null && entry.quota() == active) {
       put(new Entry(entry.job(), entry.place(), waiting));
     }
   }
 
-  /** Removes a job that is over, has returned to the store, or could not be written. */
+  /** Removes a job that has finished, was returned to the store, or could not be written. */
   public void leave(JobId job) {
     queue.remove(job);
     count(entries.remove(job), -1);
   }
 
-  /** Whether this job has entered and not left. */
+  /** Whether the job is in memory. */
   public boolean has(JobId job) {
     return entries.containsKey(job);
   }
@@ -136,19 +146,19 @@ public final class JobQueue {
     return entries.size();
   }
 
-  /** A count of jobs and bytes, with its limits. */
-  private static final class Room {
+  /** A count of jobs and bytes, with a limit for each. */
+  private static final class Quota {
     private final int maxJobs;
     private final long maxBytes;
     private int jobs;
     private long bytes;
 
-    Room(int maxJobs, long maxBytes) {
+    Quota(int maxJobs, long maxBytes) {
       this.maxJobs = maxJobs;
       this.maxBytes = maxBytes;
     }
 
-    /** Whether less than one of so many equal parts is used. */
+    /** Whether usage is below {@code 1/parts} of both limits. */
     boolean isBelow(int parts) {
       return (long) jobs * parts < maxJobs && bytes * parts < maxBytes;
     }

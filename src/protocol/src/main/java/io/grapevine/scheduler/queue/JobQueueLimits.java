@@ -3,12 +3,12 @@ package io.grapevine.scheduler.queue;
 import java.time.Duration;
 
 /**
- * Limits of the jobs that a requester has in memory. Payloads that are on the disk do not count.
+ * Limits on the jobs that a requester has in memory. Payloads on disk do not count.
  *
  * @param maxActive the maximum number of jobs that have a worker; 0 for a peer that accepts no
  *     requests
  * @param maxActiveBytes the maximum total size of the active jobs' payloads, in bytes
- * @param maxWaiting the maximum number of jobs that wait for a slot
+ * @param maxWaiting the maximum number of jobs waiting for a slot
  * @param maxWaitingBytes the maximum total size of the waiting jobs' payloads, in bytes
  */
 public record JobQueueLimits(

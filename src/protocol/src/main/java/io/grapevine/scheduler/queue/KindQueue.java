@@ -8,16 +8,17 @@ import java.util.Set;
 /**
  * Identifies one FIFO sub-queue of the {@link FairQueue}: the waiting jobs of one kind that exactly
  * the same workers may run. If the first job of such a queue cannot start, none behind it can. So
- * the {@code Dispatcher} looks at the head of each queue only, and a job that no worker accepts
- * blocks no job that is different.
+ * the {@code Dispatcher} looks at the head of each queue only. A job that no worker accepts blocks
+ * only its own sub-queue.
  *
  * @param workers the only workers that may run these jobs; empty for any
  * @param client the client that submitted them, since a worker may refuse one client and not
  *     another
- * @param kibibytes the size of the payloads, rounded up, since some workers accept only small ones
+ * @param kibibytes the payload size class, since some workers accept only small payloads
  * @param backingOff the workers that must not get these jobs yet, because they declined or failed
  *     them
- * @param isLastRetry whether they have one attempt left, which a worker in quarantine does not get
+ * @param isLastRetry whether the jobs are on their last attempt, which a quarantined worker must
+ *     not get
  */
 public record KindQueue(
     Kind kind,

@@ -8,15 +8,15 @@ import java.nio.ByteBuffer;
 import java.util.StringJoiner;
 
 /**
- * Numbers the lanes of the store. A lane holds the due jobs that wait behind each other: they have
- * the same client and priority, and exactly the same workers may run them (see {@link KindQueue}).
- * If the first job of a lane cannot start, none behind it can, so a requester needs to know only
- * the first job and the length of each lane.
+ * Computes the numbers that identify the store's lanes. A lane is a FIFO queue of due jobs that
+ * have the same client and priority, and that exactly the same workers may run (see {@link
+ * KindQueue}). If the first job of a lane cannot start, none behind it can, so a requester needs to
+ * know only the first job and the length of each lane.
  *
- * <p>The number is a hash of 63 bits. Its upper bits name a <em>group</em>, whose lanes are
- * neighbours in an index, so a reader can skip the rest of them. Each client has two groups: one
- * for the jobs that any worker of their type may run, and one for the others, which can have any
- * number of lanes.
+ * <p>The number is a 63-bit hash. Its upper bits identify a <em>group</em>, whose lanes are
+ * adjacent in the database index, so a scan can skip the rest of a group. Each client has two
+ * groups: one for jobs that any worker of their type may run, and one for all other jobs, which can
+ * span any number of lanes.
  */
 public final class Lanes {
 
@@ -24,10 +24,12 @@ public final class Lanes {
 
   private Lanes() {}
 
-  /** The lane in which a job begins to wait. It is even, and never negative. */
+  /**
+   * Returns the number of the lane that a job is initially queued in. It is even and non-negative.
+   */
   public static long of(JobSpec job) {
     KindQueue queue = KindQueue.of(job);
-    // Lanes are stored, so the text must not depend on how Java prints a record.
+    // Lane numbers are persisted, so the hashed string must not depend on a record's toString().
     StringJoiner alike = new StringJoiner("\n");
     alike
         .add(job.options().priority().name() + " " + job.type().name() + " " + queue.kibibytes())
@@ -44,14 +46,14 @@ public final class Lanes {
   }
 
   /**
-   * The lane to which jobs step aside that were too large for all workers, so that they block no
-   * others.
+   * Returns the lane to which jobs are moved if they are too large for all workers, so that they do
+   * not block other jobs.
    */
   public static long oversized(long lane) {
     return lane | 1;
   }
 
-  /** The highest lane that the group of this lane can have. */
+  /** Returns the highest possible lane number in the given lane's group. */
   public static long lastOfGroup(long lane) {
     return lane | WITHIN_GROUP;
   }

@@ -35,12 +35,12 @@ class JobQueueTest {
   @Test
   void jobsCountFromTheirEntry() {
     queue.enter(spec(1, 1));
-    assertThat(queue.hasRoomToSpare()).isTrue();
+    assertThat(queue.isLessThanHalfFull()).isTrue();
     queue.enter(spec(2, 1));
-    assertThat(queue.hasRoomToSpare()).as("half of the room is used").isFalse();
+    assertThat(queue.isLessThanHalfFull()).as("half of the room is used").isFalse();
     assertThat(queue.fairQueue().next(KINDS)).as("none is written yet").isEmpty();
     queue.leave(job(2));
-    assertThat(queue.hasRoomToSpare()).isTrue();
+    assertThat(queue.isLessThanHalfFull()).isTrue();
   }
 
   @Test
@@ -93,7 +93,7 @@ class JobQueueTest {
   }
 
   private boolean submit(int number, int size) {
-    boolean hasRoom = queue.hasRoom();
+    boolean hasRoom = queue.hasCapacity();
     if (hasRoom) {
       queue.enter(spec(number, size));
       await(number, size);

@@ -39,7 +39,7 @@ public final class Access {
    */
   static final String CLIENT = Access.class.getName() + ".client";
 
-  /** 32 characters, so each has 5 bits; no letters that look like digits. */
+  /** 32 characters, so each encodes 5 bits. Letters that are easily misread are omitted. */
   private static final String ALPHABET = "0123456789abcdefghjkmnpqrstvwxyz";
 
   static final int LENGTH = 26;
@@ -55,12 +55,12 @@ public final class Access {
    * Loads the keys. The peer's generated key is valid alongside the configured ones, so that the
    * command line always has access.
    *
-   * @throws UncheckedIOException if the file with the own key cannot be used, or is not private
+   * @throws UncheckedIOException if the key file cannot be read or created, or is not private
    */
   Access(AccessProperties properties) {
     this.keyFile = properties.keyFile().toAbsolutePath();
     this.configured = properties.keys();
-    this.ownKey = properties.open() ? null : readOrMake(keyFile);
+    this.ownKey = properties.open() ? null : readOrCreate(keyFile);
     properties.keys().forEach((name, key) -> add(name, String.valueOf(key.key()), key.right()));
     if (ownKey != null) {
       add(OWN_NAME, ownKey, AccessLevel.ADMIN);
@@ -85,27 +85,28 @@ public final class Access {
    * The account that a request's memory and disk use is charged to: its authenticated client, or
    * else its IP address. The client cannot choose this name.
    */
-  public static String shareOf(HttpServletRequest request) {
+  public static String accountOf(HttpServletRequest request) {
     return request.getAttribute(CLIENT) instanceof String name && !name.equals(EVERYONE)
         ? "client " + name
         : "address " + request.getRemoteAddr();
   }
 
-  /** The key that this peer made; null if clients need no key. */
+  /** The key that this peer generated for itself, or null if the API is open. */
   public @Nullable String ownKey() {
     return ownKey;
   }
 
   /**
-   * The secret with which a client's callbacks are signed, as Standard Webhooks writes it: {@code
-   * whsec_} and 32 bytes in Base64.
+   * Returns the secret that signs a client's callbacks, in the Standard Webhooks format: {@code
+   * whsec_} followed by 32 bytes in Base64.
    *
-   * <p>It is an HMAC under a key, so it reveals nothing of that key, is stored nowhere, and is the
-   * same at all peers that have the key. A client with a configured key gets it from that key. All
-   * other clients, such as those of an OIDC issuer, get it from their name and the {@linkplain
-   * #rootKey root key}. Where no key is needed, names prove nothing, so all clients share one.
+   * <p>The secret is derived from an API key with an HMAC, so it does not reveal the key, need not
+   * be stored, and is the same on all peers that have the key. If the client has a configured key,
+   * that key is used. For all other clients, such as OIDC clients, the secret is derived from the
+   * client name and the {@linkplain #rootKey root key}. If the API is open, client names are not
+   * authenticated, so all clients share one secret.
    *
-   * @throws UncheckedIOException if no key is needed, and the key file cannot be used
+   * @throws UncheckedIOException if the API is open and the key file cannot be read or created
    */
   public String callbackSecret(String client) {
     AccessProperties.Key own = configured.get(client);
@@ -119,9 +120,9 @@ public final class Access {
 
   /**
    * The key from which callback secrets are derived for clients without a configured key. A
-   * configured administrator key is preferred, since requesters that share a store have it in
-   * common: the one named {@code admin}, or else the first by name. The fallback is the key file,
-   * which a peer with an open API creates on first use.
+   * configured administrator key is preferred, since it is the same on all requesters that share a
+   * store. If there are several, the one named {@code admin} is used, or else the first by name.
+   * The fallback is the key file, which a peer with an open API creates on first use.
    */
   private String rootKey() {
     return Stream.concat(Stream.of(OWN_NAME), configured.keySet().stream().sorted())
@@ -129,7 +130,7 @@ public final class Access {
         .filter(key -> key.right() == AccessLevel.ADMIN)
         .map(key -> String.valueOf(key.key()))
         .findFirst()
-        .orElseGet(() -> ownKey != null ? ownKey : readOrMake(keyFile));
+        .orElseGet(() -> ownKey != null ? ownKey : readOrCreate(keyFile));
   }
 
   /** The peer's generated key. Must not be called if the API is open. */
@@ -155,13 +156,16 @@ public final class Access {
         : new KeyAuthentication(found, KeyAuthentication.Evidence.KEY, null);
   }
 
-  /** Whether a client has shown one of this peer's keys, and not the token of an issuer. */
+  /** Whether the client authenticated with one of this peer's keys, as opposed to an OIDC token. */
   public static boolean hasKey(@Nullable Authentication client) {
     return client instanceof KeyAuthentication;
   }
 
-  /** The client with this name, as its key would authenticate it now; empty if it has no key. */
-  public Optional<Authentication> holderOf(String name) {
+  /**
+   * Returns the authentication that the named client's key currently grants, or empty if the client
+   * has no key.
+   */
+  public Optional<Authentication> authenticationOf(String name) {
     return isOpen()
         ? Optional.of(everyone())
         : keys.stream()
@@ -179,7 +183,7 @@ public final class Access {
     return new PreAuthenticatedAuthenticationToken(name, "", right.authorities());
   }
 
-  private static String readOrMake(Path file) {
+  private static String readOrCreate(Path file) {
     try {
       PrivateFiles.createDirectoryOf(file);
       if (!Files.exists(file)) {
@@ -189,7 +193,7 @@ public final class Access {
       String key = Files.readString(file).strip();
       if (!AccessProperties.TOKEN.matcher(key).matches()) {
         throw new IOException(
-            "it holds no key of at least 16 characters; remove it to get a new one");
+            "it does not contain a key of at least 16 characters; delete it to generate a new one");
       }
       return key;
     } catch (UnsafeFileException unsafe) {

@@ -20,7 +20,7 @@ import org.springframework.security.web.SecurityFilterChain;
 import org.springframework.security.web.authentication.AnonymousAuthenticationFilter;
 import org.springframework.web.servlet.mvc.method.annotation.RequestMappingHandlerMapping;
 
-/** The chain of security filters, which also protects the management port. */
+/** Configures the security filter chain, which also protects the management port. */
 @Configuration(proxyBeanMethods = false)
 @EnableConfigurationProperties(AccessProperties.class)
 class AccessConfiguration {
@@ -52,7 +52,8 @@ class AccessConfiguration {
   }
 
   /**
-   * By default Spring Security refuses the type that RFC 9068 section 2.1 gives an access token.
+   * Accepts the {@code at+jwt} access token type (RFC 9068 section 2.1), which Spring Security
+   * rejects by default.
    */
   @Bean
   JwtTypeValidator tokenTypes() {

@@ -9,20 +9,26 @@ import org.springframework.security.core.Authentication;
 import org.springframework.security.core.GrantedAuthority;
 import org.springframework.security.core.authority.SimpleGrantedAuthority;
 
-/** What a client may do, which settings call its right. Each level includes those before it. */
+/**
+ * A client's permission level, called a "right" in the settings. Each level includes the lower
+ * ones.
+ */
 public enum AccessLevel {
-  /** See meters and the details of health. */
+  /** May read metrics and health details. */
   METRICS,
-  /** See machines, work types, outcomes, and the jobs that name the client. */
+  /**
+   * May read machines, work types, outcomes, and the jobs that the client has submitted or is a
+   * reader of.
+   */
   READ,
-  /** Submit jobs and batches, and cancel the client's own. */
+  /** May submit jobs and batches, and cancel its own. */
   SUBMIT,
-  /** Use the jobs of all clients, change this peer, and see its secrets. */
+  /** May access the jobs of all clients, reconfigure this peer, and read its secrets. */
   ADMIN;
 
   /**
-   * Maps the scopes of a token, with or without Spring's {@code SCOPE_} prefix, to the highest
-   * right among them and all that it includes.
+   * Returns the highest right among a token's scopes, together with the rights that it includes.
+   * Scopes may have Spring's {@code SCOPE_} prefix.
    */
   static List<GrantedAuthority> among(Collection<? extends GrantedAuthority> scopes) {
     return Arrays.stream(values())
@@ -48,7 +54,7 @@ public enum AccessLevel {
     return client.getAuthorities().stream().anyMatch(one -> authority().equals(one.getAuthority()));
   }
 
-  /** The name in settings, scopes and answers. */
+  /** The name of this right in settings, token scopes and API responses. */
   public String authority() {
     return name().toLowerCase(Locale.ROOT);
   }

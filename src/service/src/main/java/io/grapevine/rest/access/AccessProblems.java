@@ -16,7 +16,10 @@ import org.springframework.security.oauth2.core.OAuth2AuthenticationException;
 import org.springframework.security.web.AuthenticationEntryPoint;
 import org.springframework.security.web.access.AccessDeniedHandler;
 
-/** Answers calls without a key, with a wrong key, or without the needed right. */
+/**
+ * Writes the error response for a request with a missing key, an invalid key or insufficient
+ * rights.
+ */
 final class AccessProblems implements AuthenticationEntryPoint, AccessDeniedHandler {
   private final AccessRules rules;
 
@@ -37,19 +40,20 @@ final class AccessProblems implements AuthenticationEntryPoint, AccessDeniedHand
           case AuthenticationServiceException _ ->
               ProblemException.temporary(
                   ProblemType.ISSUER_UNREACHABLE,
-                  "The issuer of the token cannot be reached to check the token. Retry later.");
+                  "The token cannot be verified, because its issuer cannot be reached. Retry"
+                      + " later.");
           case CredentialsExpiredException _ ->
               ProblemException.of(ProblemType.UNAUTHENTICATED, String.valueOf(cause.getMessage()));
           case OAuth2AuthenticationException token ->
               ProblemException.of(
                   ProblemType.UNAUTHENTICATED,
-                  "The key is refused: %s.%s"
+                  "The key was rejected: %s.%s"
                       .formatted(token.getError().getDescription(), advice(token)));
           default ->
               ProblemException.of(
                   ProblemType.UNAUTHENTICATED,
-                  "This call needs a key. Send the header Authorization: Bearer KEY. The owner of"
-                      + " this peer finds a key in data/access.key.");
+                  "This call needs a key. Send the header Authorization: Bearer KEY. The peer's"
+                      + " owner can find a key in data/access.key.");
         };
     ProblemWriter.write(request, response, problem);
   }
@@ -70,14 +74,14 @@ final class AccessProblems implements AuthenticationEntryPoint, AccessDeniedHand
     AccessLevel missing = Objects.requireNonNullElse(rules.neededFor(request), AccessLevel.ADMIN);
     String advice =
         rules.isDeclared(request) || missing != AccessLevel.ADMIN
-            ? "Use another key, or give it the right."
-            : "The API has no such call, so check the method and the path.";
+            ? "Use another key, or grant the right to this one."
+            : "The API has no such endpoint, so check the method and the path.";
     ProblemWriter.write(
         request,
         response,
         ProblemException.of(
             ProblemType.RIGHT_MISSING,
-            "This call needs the right %s, which '%s' does not have. %s"
+            "This call needs the %s right, which '%s' does not have. %s"
                 .formatted(missing.authority(), request.getRemoteUser(), advice)));
   }
 }

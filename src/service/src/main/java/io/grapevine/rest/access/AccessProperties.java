@@ -8,11 +8,11 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * Settings for the access over HTTP. Clients need a key, on loopback too.
+ * Access control settings of the HTTP API. By default, clients need a key, even on loopback.
  *
  * @param open whether every client that reaches the port has full access without a key
- * @param keyFile file with the key that this peer makes at its first start; it has the right admin
- * @param keys keys of clients by name: {@code grapevine.access.keys.NAME.key} has at least 16
+ * @param keyFile file in which the peer stores the admin key that it generates at its first start
+ * @param keys API keys by client name: {@code grapevine.access.keys.NAME.key} has at least 16
  *     characters; {@code grapevine.access.keys.NAME.right} is metrics, read (the default), submit
  *     or admin, and each right includes the ones before it
  */
@@ -23,7 +23,7 @@ public record AccessProperties(
     @DefaultValue Map<String, Key> keys) {
   private static final Pattern NAME = Pattern.compile("[a-z0-9][a-z0-9-]{0,62}");
 
-  /** What a bearer token may consist of (RFC 6750 section 2.1). */
+  /** The syntax of a bearer token (RFC 6750 section 2.1), with a minimum length of 16. */
   static final Pattern TOKEN = Pattern.compile("[A-Za-z0-9._~+/-]{16,}=*");
 
   /**
@@ -41,13 +41,14 @@ public record AccessProperties(
         (name, key) -> {
           if (!NAME.matcher(name).matches() || name.equals(Access.EVERYONE)) {
             throw new IllegalArgumentException(
-                "grapevine.access.keys holds the name '%s'; a name is 1 to 63 lower-case letters, digits and hyphens, and not %s"
+                "grapevine.access.keys contains the invalid name '%s'; a name must be 1 to 63 lower-case letters, digits and hyphens, and must not be %s"
                     .formatted(name, Access.EVERYONE));
           }
           if (name.equals(Access.OWN_NAME) && key.right() != AccessLevel.ADMIN) {
             throw new IllegalArgumentException(
-                "grapevine.access.keys.admin.right has to be admin, since this key shares its jobs"
-                    + " with the peer's own key; set it, or use another name");
+                "grapevine.access.keys.admin.right has to be admin, since a key named admin shares"
+                    + " its jobs with the peer's own key; set the right to admin, or rename the"
+                    + " key");
           }
           if (key.key() == null || !TOKEN.matcher(key.key()).matches()) {
             throw new IllegalArgumentException(
@@ -60,7 +61,7 @@ public record AccessProperties(
   /**
    * The key of one client.
    *
-   * @param key what the client sends
+   * @param key the secret that the client sends as its bearer token
    * @param right what the client may do
    */
   public record Key(@Nullable String key, @DefaultValue("read") AccessLevel right) {
@@ -68,7 +69,7 @@ public record AccessProperties(
     /** Omits the key, so that it cannot leak into logs. */
     @Override
     public String toString() {
-      return "a key with the right " + right.authority();
+      return "a key with the " + right.authority() + " right";
     }
   }
 }

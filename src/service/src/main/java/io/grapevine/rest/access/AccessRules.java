@@ -25,11 +25,14 @@ import org.springframework.web.util.pattern.PathPatternParser;
  * Actuator, Swagger UI and static files are listed here, and any other call needs {@link
  * AccessLevel#ADMIN}.
  *
- * <p>The security filters ask before Spring MVC has chosen a method, and that choice also depends
- * on media types. So if several methods match a path, the strictest declaration applies.
+ * <p>The security filters run before Spring MVC selects a handler method, and that selection also
+ * depends on media types. So if several methods match a path, the strictest declaration applies.
  */
 public final class AccessRules implements SmartInitializingSingleton {
-  /** What is the same at every peer, and the probes of Kubernetes. */
+  /**
+   * Paths that need no key: static content that is the same on every peer, and the Kubernetes
+   * probes.
+   */
   private static final List<PathPattern> PUBLIC =
       patterns(
           "/",
@@ -62,7 +65,7 @@ public final class AccessRules implements SmartInitializingSingleton {
     this.handlers = handlers;
   }
 
-  /** Reads the declarations, and fails the start if one of Grapevine's methods has none. */
+  /** Collects the access annotations, and fails startup if a Grapevine handler method has none. */
   @Override
   public void afterSingletonsInstantiated() {
     routes =
@@ -76,7 +79,7 @@ public final class AccessRules implements SmartInitializingSingleton {
     if (requires == null && !handler.hasMethodAnnotation(PermitAll.class)) {
       Assert.state(
           !handler.getBeanType().getName().startsWith("io.grapevine."),
-          () -> handler + " does not say who may call it. Add @Requires or @PermitAll.");
+          () -> handler + " has no access annotation. Add @Requires or @PermitAll.");
       return Stream.empty();
     }
 
@@ -87,7 +90,7 @@ public final class AccessRules implements SmartInitializingSingleton {
         .map(path -> new Route(path, methods, right));
   }
 
-  /** The right that a call needs, or null if every client may make it. */
+  /** Returns the right that a request needs, or null if it needs no key. */
   public @Nullable AccessLevel neededFor(HttpServletRequest request) {
     PathContainer path = pathOf(request);
     List<Route> matching = matching(request, path);
@@ -103,7 +106,8 @@ public final class AccessRules implements SmartInitializingSingleton {
     if (MONITORING.stream().anyMatch(it -> it.matches(path))) {
       return AccessLevel.METRICS;
     }
-    // A client that may use the path with its other methods gets the 405 that names them.
+    // The path does not support this HTTP method. Admit a client that may call the supported
+    // methods, so that it gets a 405 that lists them.
     return Objects.requireNonNullElse(
         strictest(routes.stream().filter(it -> it.path().matches(path)).toList()),
         AccessLevel.ADMIN);
@@ -131,7 +135,10 @@ public final class AccessRules implements SmartInitializingSingleton {
         .toList();
   }
 
-  /** Spring answers HEAD and OPTIONS by itself, and they reveal no more than GET does. */
+  /**
+   * Treats HEAD and OPTIONS as GET, since Spring handles them itself and they reveal no more than
+   * GET.
+   */
   private static @Nullable RequestMethod methodOf(HttpServletRequest request) {
     RequestMethod method = RequestMethod.resolve(request.getMethod());
     return method == RequestMethod.HEAD || method == RequestMethod.OPTIONS
@@ -139,7 +146,7 @@ public final class AccessRules implements SmartInitializingSingleton {
         : method;
   }
 
-  /** Parses the path as Spring MVC does, so that no encoding leads past a declaration. */
+  /** Parses the path as Spring MVC does, so that URL encoding cannot bypass an access rule. */
   private static PathContainer pathOf(HttpServletRequest request) {
     return RequestPath.parse(request.getRequestURI(), request.getContextPath())
         .pathWithinApplication();

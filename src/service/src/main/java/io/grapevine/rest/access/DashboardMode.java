@@ -1,8 +1,8 @@
 package io.grapevine.rest.access;
 
 /**
- * A bean of this type says that the web UI is the dashboard of an application. There an
- * administrator's key may log in, because a dashboard has no other keys, and no command that gives
- * links.
+ * A marker bean that indicates that the web UI is embedded in an application as its dashboard. In
+ * this mode an admin key may be used to log in, because a dashboard has no other keys and no
+ * command line to create login links.
  */
 public record DashboardMode() {}

@@ -13,12 +13,12 @@ import java.util.Optional;
 /**
  * Throttles brute-force guessing of keys, per client address.
  *
- * <p>To delay only the refusals would not help, since a guesser takes a late answer for a no. So a
- * key waits for its permit whether it is right or wrong: after a burst, an address has ten permits
- * a second. A guesser must not lock out the clients that share its address, as all do on loopback
- * or behind a proxy. Therefore a key needs no permit once it has been accepted from an address, and
- * {@link KeyFilter} also passes those that are too long to be guessed. Safe for use by many
- * threads.
+ * <p>Delaying only the rejections would not help, since an attacker could treat any slow response
+ * as a rejection. So a request waits for a permit whether its key is valid or not: after an initial
+ * burst, each address gets ten permits per second. An attacker must not lock out other clients with
+ * the same address, which all clients share on loopback or behind a proxy. Therefore a key needs no
+ * permit once it has been accepted from an address, and {@link KeyFilter} also exempts valid keys
+ * that are too long to guess. This class is thread-safe.
  */
 final class GuessLimit {
   static final int BURST = 50;
@@ -38,11 +38,11 @@ final class GuessLimit {
   }
 
   /**
-   * Books a permit for a key, unless it needs none.
+   * Reserves a permit to check a key, unless the key is exempt.
    *
-   * @return how long the answer has to wait; empty if that would be more than ten seconds
+   * @return how long to delay the response, or empty if the delay would exceed ten seconds
    */
-  synchronized Optional<Duration> book(String address, Digest key) {
+  synchronized Optional<Duration> reserve(String address, Digest key) {
     String source = source(address);
     if (accepted.containsKey(new Use(source, key))) {
       return Optional.of(Duration.ZERO);
@@ -55,7 +55,7 @@ final class GuessLimit {
         : Optional.empty();
   }
 
-  /** Records that this peer or another one has accepted a key from an address. */
+  /** Records that a key was accepted from an address, which exempts it from throttling there. */
   synchronized void accept(String address, Digest key) {
     accepted.putLast(new Use(source(address), key), true);
   }

@@ -5,17 +5,19 @@ import io.grapevine.rest.access.Access.HashedKey;
 import org.jspecify.annotations.Nullable;
 import org.springframework.security.web.authentication.preauth.PreAuthenticatedAuthenticationToken;
 
-/** A client that acts with one of this peer's keys. */
+/**
+ * A client that has authenticated with one of this peer's keys, directly or through a login token.
+ */
 final class KeyAuthentication extends PreAuthenticatedAuthenticationToken {
   private static final long serialVersionUID = 1L;
 
-  /** What the client has sent. */
+  /** The kind of credential that the client presented. */
   enum Evidence {
     /** The key itself. */
     KEY,
-    /** A token of {@link Tokens}. */
+    /** A token issued by {@link Tokens}. */
     TOKEN,
-    /** The code of a login link, which is used up by now. */
+    /** The code of a single-use login link, which this request has consumed. */
     LINK
   }
 

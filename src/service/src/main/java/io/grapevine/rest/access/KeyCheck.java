@@ -16,16 +16,16 @@ import org.springframework.security.oauth2.server.resource.authentication.JwtAut
 import org.springframework.security.oauth2.server.resource.authentication.JwtAuthenticationToken;
 
 /**
- * Authenticates bearer tokens: keys of this peer, and tokens of the OIDC issuer if there is one.
- * The issuer's own keys are fetched when its first token comes.
+ * Authenticates bearer tokens: this peer's keys, and tokens of the OIDC issuer if one is
+ * configured. The issuer's signing keys are fetched when its first token arrives.
  */
 final class KeyCheck implements AuthenticationManager {
   private final Access access;
   private final @Nullable JwtAuthenticationProvider issuer;
 
   /**
-   * @param scopes the converter that extracts the authorities of a token; only those that are
-   *     access rights count
+   * @param scopes the converter that extracts a token's authorities; authorities that are not
+   *     access rights are ignored
    */
   KeyCheck(Access access, @Nullable JwtDecoder decoder, JwtAuthenticationConverter scopes) {
     this.access = access;
@@ -52,7 +52,7 @@ final class KeyCheck implements AuthenticationManager {
     }
     boolean isJwt = bearer.getToken().chars().filter(c -> c == '.').count() == 2;
     if (issuer == null || !isJwt) {
-      throw new InvalidBearerTokenException("this peer does not know it");
+      throw new InvalidBearerTokenException("this peer does not recognize it");
     }
     try {
       return issuer.authenticate(bearer);

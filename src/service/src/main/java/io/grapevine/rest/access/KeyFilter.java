@@ -94,7 +94,7 @@ final class KeyFilter extends OncePerRequestFilter {
             && request.getServletPath().equals(SessionController.TOKENS);
     if (Tokens.isLink(key) && !isLogin) {
       throw new CredentialsExpiredException(
-          "The code of a link is for logging in only. Open the link in a browser.");
+          "A link's code can only be used to log in. Open the link in a browser.");
     }
     return tokens
         .redeem(key)
@@ -102,9 +102,9 @@ final class KeyFilter extends OncePerRequestFilter {
             () ->
                 new CredentialsExpiredException(
                     Tokens.isLink(key)
-                        ? "This link was used already, or is too old. Get another one: grapevine"
-                            + " open"
-                        : "This token has ended. Log in again."));
+                        ? "This link has already been used or has expired. Get a new one with:"
+                            + " grapevine open"
+                        : "This token has expired or was revoked. Log in again."));
   }
 
   /**
@@ -138,7 +138,7 @@ final class KeyFilter extends OncePerRequestFilter {
    */
   private boolean awaitPermit(String key, HttpServletRequest request, HttpServletResponse response)
       throws IOException {
-    Optional<Duration> wait = guesses.book(request.getRemoteAddr(), Tokens.digest(key));
+    Optional<Duration> wait = guesses.reserve(request.getRemoteAddr(), Tokens.digest(key));
     try {
       if (wait.isPresent()) {
         if (wait.get().isPositive()) {
@@ -153,7 +153,8 @@ final class KeyFilter extends OncePerRequestFilter {
         request,
         response,
         ProblemException.temporary(
-            ProblemType.OVERLOADED, "Too many wrong keys come from your address. Retry later."));
+            ProblemType.OVERLOADED,
+            "Too many invalid keys were sent from your address. Retry later."));
     return false;
   }
 }

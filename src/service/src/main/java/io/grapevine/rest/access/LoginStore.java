@@ -15,9 +15,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The tokens with which browsers are logged in. They are in the store, so that they work at all
- * requesters that share it. Safe for use by many threads. Each method waits for the store, and
- * throws a {@link StoreAccessException} if that does not work.
+ * Stores the login tokens of browsers. They are kept in the database, so that they work on all
+ * requesters that share it. This class is thread-safe. Each method blocks on the database, and
+ * throws a {@link StoreAccessException} if the access fails.
  */
 public final class LoginStore {
   /**
@@ -26,12 +26,12 @@ public final class LoginStore {
   public static final int MAX_PER_CLIENT = 256;
 
   /**
-   * What is kept of a token.
+   * The stored form of a token.
    *
    * @param id the digest of the token
-   * @param seal a digest that ties the token to the key that it stands for
-   * @param login the id of the token from which it was derived, and with which it ends; null if it
-   *     was issued for a key
+   * @param seal a digest that binds the token to the key that it was issued for
+   * @param login the id of the token from which this one was derived, and which must still be
+   *     valid; null if it was issued directly for a key
    */
   public record Token(
       Digest id, Digest seal, String client, @Nullable Digest login, Instant expiresAt) {}
@@ -47,8 +47,8 @@ public final class LoginStore {
   }
 
   /**
-   * Opens the table. On SQLite this deletes all tokens, because another program may have taken the
-   * port while the peer was off, and collected tokens from open browser tabs.
+   * Opens the store. On SQLite this deletes all tokens, because another program may have listened
+   * on the port while the peer was down, and collected tokens from open browser tabs.
    */
   public static LoginStore open(Database database) {
     LoginStore logins = new LoginStore(database);
@@ -99,7 +99,7 @@ public final class LoginStore {
                 .optional());
   }
 
-  /** Removes a token. Of several callers that race, exactly one gets true. */
+  /** Removes a token. If several callers race, this returns true for exactly one of them. */
   public boolean remove(Digest id) {
     AtomicBoolean isRemoved = new AtomicBoolean();
     write(

@@ -8,8 +8,8 @@ import java.lang.annotation.Target;
 
 /**
  * The right that a client needs to call a controller method. Unlike {@code @PreAuthorize}, it is
- * checked in the filter chain, and so before the body is read. A method that needs no key has
- * {@link jakarta.annotation.security.PermitAll} instead.
+ * checked in the filter chain, and so before the body is read. A method that needs no key is
+ * annotated with {@link jakarta.annotation.security.PermitAll} instead.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)

@@ -18,7 +18,7 @@ import org.springframework.web.bind.annotation.RequestHeader;
 import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
 
-/** Shows a client its name and its rights, and logs browsers in and out with {@link Tokens}. */
+/** Reports a client's name and rights, and logs browsers in and out with {@link Tokens}. */
 @RestController
 final class SessionController {
   static final String LINKS = "/api/v1/session/links";
@@ -59,7 +59,8 @@ final class SessionController {
     }
     throw ProblemException.of(
         ProblemType.INVALID_REQUEST,
-        "A link stands for a key. Paste the token of your issuer into the web UI instead.");
+        "Login links can only be created with an API key. Paste your OIDC token into the web UI"
+            + " instead.");
   }
 
   @PostMapping(path = TOKENS, produces = MediaType.APPLICATION_JSON_VALUE)
@@ -67,7 +68,8 @@ final class SessionController {
   LoginToken logIn(
       Authentication client,
       @RequestHeader(name = "Authorization", defaultValue = "") String authorization) {
-    // Return a token unchanged. Exchanging it for a new one would extend its lifetime.
+    // If the client already has a token, return it unchanged. Exchanging it for a new one would
+    // extend its lifetime.
     if (!(client instanceof KeyAuthentication holder) || holder.evidence == Evidence.TOKEN) {
       return new LoginToken(access.isOpen() ? "" : bearer(authorization));
     }
@@ -76,7 +78,7 @@ final class SessionController {
         && !isDashboard) {
       throw ProblemException.of(
           ProblemType.INVALID_REQUEST,
-          "The key of an administrator does not belong in a browser. Get a link instead:"
+          "An admin key cannot be used to log in from a browser. Get a login link instead:"
               + " grapevine open");
     }
     return new LoginToken(tokens.token(holder));

@@ -16,18 +16,18 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Issues and checks the tokens that stand in for keys.
+ * Issues and verifies the tokens that clients use instead of keys.
  *
- * <p>A client on loopback cannot tell who listens on the port: while the peer restarts, any program
- * of the machine can take it. So the web UI and the commands never send a key, but a token that has
- * the rights of one. The commands read theirs from a file, and it ends with this process. A browser
- * gets one for the code of a login link, which works once, so that the browser's history holds
- * nothing of value.
+ * <p>A client on loopback cannot verify who listens on the port: while the peer restarts, any local
+ * program can bind it. So instead of a key, the web UI and the command line send a token with the
+ * same rights. The command line reads its token from a file, and that token is valid only until
+ * this process exits. A browser gets its token in exchange for the code in a login link. The code
+ * works only once, so the browser history contains no usable credential.
  *
- * <p>The tokens of browsers are in the {@link LoginStore}, so they work at every requester that has
- * the same store and the same key. A browser can make a link for another device. All tokens that
- * come about in this way belong to one <em>login</em>, and end together when any of them logs out,
- * or when the first one expires. Safe for use by many threads.
+ * <p>Browser tokens are kept in the {@link LoginStore}, so they work on every requester that has
+ * the same store and the same key. A logged-in browser can create a link for another device. All
+ * tokens derived in this way belong to one <em>login</em>. They all become invalid when any of them
+ * is used to log out, or when the original token expires. This class is thread-safe.
  */
 public final class Tokens {
   static final Duration LINK_LIFE = Duration.ofMinutes(10);
@@ -49,7 +49,7 @@ public final class Tokens {
     this.clock = clock;
   }
 
-  /** The token of the commands; null if clients need no key. */
+  /** The token for the command line, or null if the API is open. */
   public @Nullable String forCommands() {
     return access.isOpen() ? null : forCommands;
   }
@@ -64,7 +64,7 @@ public final class Tokens {
     return "#login=" + issue(LINK, client, LINK_LIFE);
   }
 
-  /** A token for a browser. */
+  /** Issues a token for a browser. */
   String token(KeyAuthentication client) {
     return issue(TOKEN, client, TOKEN_LIFE);
   }
@@ -84,14 +84,17 @@ public final class Tokens {
     return kind + HexFormat.of().formatHex(secret);
   }
 
-  /** Ends the login of a browser. It has no effect on a key, or on the token of the commands. */
+  /** Logs a browser out. This has no effect on a key or on the command line's token. */
   void logOut(KeyAuthentication client) {
     if (client.login != null) {
       var _ = store.remove(client.login);
     }
   }
 
-  /** The client of a token or link; empty if it has ended. A link is used up by this call. */
+  /**
+   * Authenticates a token or link code, and consumes the link. Returns empty if it is unknown,
+   * expired or revoked.
+   */
   Optional<KeyAuthentication> redeem(String secret) {
     Digest id = digest(secret);
     if (id.equals(digest(forCommands))) {

@@ -1,8 +1,9 @@
 /**
- * Authentication and rights over HTTP, with Spring Security: one chain of filters, no sessions.
+ * Authentication and authorization for the HTTP API, using a single stateless Spring Security
+ * filter chain.
  *
- * <p>{@link io.grapevine.rest.access.AccessLevel} says which right a call needs. A client has a
- * key, or a token of an OIDC issuer. {@code KeyFilter} finds the client of a request.
+ * <p>{@link io.grapevine.rest.access.AccessLevel} defines the rights that an endpoint can require.
+ * A client presents either a key or an OIDC token, which {@code KeyFilter} authenticates.
  */
 @NullMarked
 package io.grapevine.rest.access;

@@ -17,18 +17,20 @@ import tools.jackson.core.JsonToken;
 import tools.jackson.core.util.JsonParserDelegate;
 
 /**
- * The parser of one body, which also collects its errors. It limits the tokens that are bound, and
- * refuses a member that comes twice. Neither applies inside a value that is skipped, such as a
- * payload.
+ * Parses one request body and collects its validation errors. It limits the number of JSON tokens,
+ * and rejects duplicate keys. Neither check applies inside a skipped value, such as a payload.
  */
 final class BodyParser extends JsonParserDelegate implements RequestRecord.Errors {
-  /** A thousand jobs with all options at their limits have fewer tokens. */
+  /**
+   * The maximum number of JSON tokens per body. It is enough for 1,000 jobs with every option at
+   * its limit.
+   */
   static final int MAX_TOKENS = 500_000;
 
   private final String text;
   private final Map<String, PayloadError> errors = new LinkedHashMap<>();
 
-  /** The names that the object at each depth has had so far. */
+  /** The keys seen so far in the current object at each nesting depth. */
   private final Map<Integer, Set<String>> names = new HashMap<>();
 
   private int tokens;
@@ -51,7 +53,7 @@ final class BodyParser extends JsonParserDelegate implements RequestRecord.Error
     } else if (token == JsonToken.PROPERTY_NAME
         && !namesAt(streamReadContext().getNestingDepth()).add(currentName())) {
       throw JsonBody.malformed(
-          "The object has a member twice",
+          "The object has a duplicate key",
           currentTokenLocation(),
           streamReadContext().getParent().pathAsPointer());
     }
@@ -68,7 +70,7 @@ final class BodyParser extends JsonParserDelegate implements RequestRecord.Error
     return nextToken() == JsonToken.VALUE_STRING ? getString() : null;
   }
 
-  /** The names that the client has sent, also those whose value is null. */
+  /** The keys of the object that was just read, including those whose value is null. */
   Set<String> sentMembers() {
     return namesAt(streamReadContext().getNestingDepth() + 1);
   }
@@ -85,7 +87,7 @@ final class BodyParser extends JsonParserDelegate implements RequestRecord.Error
     return text.substring(start, (int) currentLocation().getCharOffset());
   }
 
-  /** The path begins at the value that has just been read. */
+  /** Reports an error. The path is relative to the value that was just read. */
   @Override
   public void add(String detail, Object... path) {
     if (!hasEnoughErrors()) {
@@ -109,7 +111,7 @@ final class BodyParser extends JsonParserDelegate implements RequestRecord.Error
     return JsonBody.malformed(sentence, null, streamReadContext().pathAsPointer());
   }
 
-  /** Whether the response is full, so that checking further values would be wasted. */
+  /** Whether the maximum number of errors is reached, so that further validation can be skipped. */
   boolean hasEnoughErrors() {
     return errors.size() >= ValidationErrors.MAX_COUNT;
   }

@@ -22,7 +22,7 @@ import tools.jackson.core.TokenStreamLocation;
 import tools.jackson.core.json.JsonFactory;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Checks the JSON that clients send, and words its syntax errors. */
+/** Validates the JSON that clients send, and converts syntax errors to problem responses. */
 public final class JsonBody {
   /** Parses single values, and rejects duplicate keys. */
   public static final JsonMapper VALUES =
@@ -33,7 +33,10 @@ public final class JsonBody {
                   .build())
           .build();
 
-  /** Parts of Jackson's messages that only help Java programmers: the source, and settings. */
+  /**
+   * Matches the parts of Jackson's messages that mean nothing to API clients: source references and
+   * feature names.
+   */
   private static final Pattern FOR_JAVA =
       Pattern.compile(
           " \\([^()]*\\[Source: .*]\\)|, from `[^`]*`"
@@ -47,7 +50,7 @@ public final class JsonBody {
   }
 
   /**
-   * Decodes a body, without the byte order mark with which Windows programs begin files.
+   * Decodes a body as UTF-8, and strips the byte order mark that some Windows programs add.
    *
    * @throws ProblemException if it is not UTF-8
    */
@@ -61,7 +64,7 @@ public final class JsonBody {
   }
 
   /** Returns why the text is not exactly one valid JSON value, or null if it is valid. */
-  public static @Nullable String objection(String value) {
+  public static @Nullable String syntaxError(String value) {
     try (JsonParser parser = VALUES.createParser(value)) {
       JsonToken first = parser.nextToken();
       parser.skipChildren();
@@ -71,7 +74,7 @@ public final class JsonBody {
     }
   }
 
-  /** The problem of a body that is not JSON. */
+  /** Returns the problem for a body that is not valid JSON. */
   public static ProblemException malformed(JacksonException notJson) {
     return malformed(describe(notJson), notJson.getLocation());
   }
@@ -80,7 +83,9 @@ public final class JsonBody {
     return malformed(what, where, JsonPointer.empty());
   }
 
-  /** Also points to the part of the body, such as one job of a list. */
+  /**
+   * Returns a malformed JSON problem that points to a part of the body, such as one job in a list.
+   */
   static ProblemException malformed(
       String what, @Nullable TokenStreamLocation where, JsonPointer part) {
     String place =
@@ -92,7 +97,7 @@ public final class JsonBody {
         what + place + ".",
         part.matches()
             ? List.of()
-            : ValidationErrors.shown(
+            : ValidationErrors.forResponse(
                 part.toString(), List.of(new PayloadError("", "is malformed"))));
   }
 

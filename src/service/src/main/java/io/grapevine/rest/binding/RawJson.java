@@ -8,14 +8,14 @@ import io.grapevine.job.data.JsonText;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A JSON value as text that has been checked to be well formed. It is read and written as it is, so
- * that numbers keep their digits and members their order.
+ * A well-formed JSON value, kept as text. It is read and written verbatim, which preserves the
+ * precision of numbers and the order of keys.
  */
 public record RawJson(@JsonValue @JsonRawValue String text) {
 
   public static final RawJson NULL = new RawJson("null");
 
-  /** The text of bytes that are one JSON value in UTF-8; null for anything else. */
+  /** Returns the bytes as raw JSON, or null if they are not exactly one JSON value in UTF-8. */
   public static @Nullable RawJson of(byte[] bytes) {
     return JsonText.isValue(bytes) ? new RawJson(new String(bytes, UTF_8)) : null;
   }

@@ -23,21 +23,23 @@ import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Reads a {@link RequestRecord}, as the converter for {@code @RequestBody} or from JSON that has
- * arrived in another way. Thread-safe.
+ * Deserializes and validates a {@link RequestRecord}. It is the message converter for request
+ * bodies, and can also be called directly. Thread-safe.
  */
 @Component
 public final class RequestBinder extends AbstractHttpMessageConverter<RequestRecord> {
   /**
-   * The heap needed to parse a body, as a multiple of its size: two for the decoded text, and two
-   * for the values.
+   * The heap needed to parse a body, as a multiple of its size: twice the size for the decoded
+   * text, and twice again for the parsed values.
    */
   private static final int COPIES = 4;
 
-  /** The heap that a short token takes once it is bound, in bytes. */
+  /** The estimated heap size of a short JSON token after deserialization, in bytes. */
   private static final int TOKEN_BYTES = 50;
 
-  /** A payload in a list of jobs is three levels deep. */
+  /**
+   * Allows three extra nesting levels, because a payload in a list of jobs starts at depth three.
+   */
   private static final JsonFactory PARSERS =
       JsonFactory.builder().streamReadConstraints(JsonBody.depth(JsonText.MAX_DEPTH + 3)).build();
 
@@ -57,8 +59,8 @@ public final class RequestBinder extends AbstractHttpMessageConverter<RequestRec
   /**
    * Reads and validates a body.
    *
-   * @throws ProblemException if it is not one JSON object in UTF-8, or has wrong members
-   * @throws HeapBudget.NoMemoryException if it is large, and there is no memory for it
+   * @throws ProblemException if it is not one JSON object in UTF-8, or has invalid members
+   * @throws HeapBudget.NoMemoryException if there is not enough memory to parse it
    */
   public <T extends RequestRecord> T bind(byte[] body, Class<T> type) {
     try (var _ = reserveFor(body.length)) {
@@ -66,7 +68,10 @@ public final class RequestBinder extends AbstractHttpMessageConverter<RequestRec
     }
   }
 
-  /** Like {@link #bind(byte[], Class)}, for a caller that has the memory and words the refusal. */
+  /**
+   * Like {@link #bind(byte[], Class)}, but the caller reserves the memory, and supplies the
+   * function that converts validation errors to a problem.
+   */
   public <T extends RequestRecord> T bind(
       String json, Class<T> type, BiFunction<T, List<PayloadError>, ProblemException> refusal) {
     try (var in = new BodyParser(PARSERS.createParser(ObjectReadContext.empty(), json), json)) {
@@ -76,7 +81,7 @@ public final class RequestBinder extends AbstractHttpMessageConverter<RequestRec
       T request = mapper.readValue(in, type);
       if (in.nextToken() != null) {
         throw JsonBody.malformed(
-            "There is more after the end of the object", in.currentTokenLocation());
+            "There is unexpected content after the end of the object", in.currentTokenLocation());
       }
       if (!in.errors().isEmpty()) {
         throw refusal.apply(request, in.errors());
@@ -87,7 +92,7 @@ public final class RequestBinder extends AbstractHttpMessageConverter<RequestRec
     }
   }
 
-  /** Reserves the heap for parsing a body of this many bytes, which may have to wait. */
+  /** Reserves heap for parsing a body of the given size in bytes. May block. */
   public static HeapBudget.Reserved reserveFor(long size) {
     long needed = Math.max(COPIES * size, TOKEN_BYTES * Math.min(size / 2, BodyParser.MAX_TOKENS));
     return HeapBudget.PARSING.reserve(size > Bytes.MAX_PIECE ? needed : 0);
@@ -111,6 +116,6 @@ public final class RequestBinder extends AbstractHttpMessageConverter<RequestRec
 
   @Override
   protected void writeInternal(RequestRecord value, HttpOutputMessage response) {
-    throw new UnsupportedOperationException("responses have Spring's own converter");
+    throw new UnsupportedOperationException("responses are written by Spring's own converter");
   }
 }

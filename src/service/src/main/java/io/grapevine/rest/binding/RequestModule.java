@@ -37,15 +37,19 @@ import tools.jackson.databind.type.CollectionType;
 import tools.jackson.databind.type.MapType;
 
 /**
- * Teaches Jackson the types of request records. By itself, Jackson would coerce {@code "2"} into a
- * number, stop at the first wrong value, and describe that in terms of Java. Here a wrong value is
- * reported to the {@link BodyParser} and read as null, so one response names all errors.
+ * Registers strict Jackson deserializers for the types in request records. By default, Jackson
+ * would coerce {@code "2"} into a number, stop at the first invalid value, and describe the error
+ * in Java terms. Here an invalid value is reported to the {@link BodyParser} and read as null, so
+ * that one response lists all errors.
  *
- * <p>Each record is validated as soon as it is read, and not by a cascade of {@code @Valid}
- * afterwards, which could not be stopped in a list of 100 000 wrong ones.
+ * <p>Each record is validated as soon as it is read. Cascading {@code @Valid} afterwards could not
+ * stop early in a list of 100,000 invalid records.
  */
 final class RequestModule extends SimpleModule {
-  /** The durations of the contract. Java also reads signs, commas and the lower case. */
+  /**
+   * The duration syntax that the contract allows. Java's parser would also accept signs, commas and
+   * lower case.
+   */
   private static final Pattern DURATION =
       Pattern.compile("P(T?[0-9]{1,9}([.][0-9]{1,9})?[DHMS]){1,4}|" + DurationText.SHORT_FORM);
 
@@ -60,7 +64,7 @@ final class RequestModule extends SimpleModule {
     addDeserializer(
         Duration.class,
         text(
-            "must be a string with a time and its unit, such as 500ms, 30s, 5m, 2h, 3d or PT30S",
+            "must be a duration string with a unit, such as 500ms, 30s, 5m, 2h, 3d or PT30S",
             it -> DURATION.matcher(it).matches() ? DurationText.parse(it) : null));
     // An unencoded plus sign in a query arrives as a space.
     addDeserializer(
@@ -94,7 +98,7 @@ final class RequestModule extends SimpleModule {
     return String.join(", ", words).replaceFirst(", (?=\\w+$)", " " + conjunction + " ");
   }
 
-  /** Reads one token with a function, which refuses it by throwing or by returning null. */
+  /** Reads one token with a function, which rejects the token by throwing or by returning null. */
   private static class Scalar<T> extends ValueDeserializer<T> {
     private final String expected;
     private final Function<JsonParser, @Nullable T> reader;
@@ -125,7 +129,10 @@ final class RequestModule extends SimpleModule {
     }
   }
 
-  /** Names the range of its member, so that the client's next try is not refused for that. */
+  /**
+   * Reads an integer. The error message states the field's allowed range, so that the client can
+   * fix both the type and the range in one try.
+   */
   private static final class WholeNumber extends Scalar<Integer> {
     WholeNumber(String range) {
       super("must be a whole number " + range, in -> in.getDecimalValue().intValueExact());
@@ -148,7 +155,7 @@ final class RequestModule extends SimpleModule {
     }
   }
 
-  /** Keeps a value as it was sent. Unlike for other types, null is such a value. */
+  /** Reads a JSON value verbatim. Unlike for other types, an explicit null counts as a value. */
   private static final class Raw extends ValueDeserializer<RawJson> {
     @Override
     public RawJson deserialize(JsonParser in, DeserializationContext context) {
@@ -166,12 +173,14 @@ final class RequestModule extends SimpleModule {
     }
   }
 
-  /** Lets Jackson read a list, a map or a record, and checks the result. */
+  /**
+   * Delegates the deserialization of a list, map or record to Jackson, and validates the result.
+   */
   private final class Container extends DelegatingDeserializer {
     private final JsonToken start;
 
     /**
-     * The components of a record, without those that it reads only from an answer that is sent
+     * The record's component names, except those that are only read when a client sends a response
      * back.
      */
     private final List<String> members;
@@ -219,7 +228,10 @@ final class RequestModule extends SimpleModule {
       in.sentMembers().stream()
           .filter(name -> !members.contains(name) && !request.ignores(name))
           .limit(ValidationErrors.MAX_COUNT)
-          .forEach(name -> in.add("is not a member; those are " + enumerate(members, "and"), name));
+          .forEach(
+              name ->
+                  in.add(
+                      "is not a known field; valid fields are " + enumerate(members, "and"), name));
       validator.validate(request).stream()
           .sorted(Comparator.comparingInt(it -> members.indexOf(it.getPropertyPath().toString())))
           .forEach(it -> in.add(it.getMessage(), it.getPropertyPath()));

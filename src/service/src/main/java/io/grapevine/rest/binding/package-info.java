@@ -1,4 +1,4 @@
-/** Binds the JSON of requests to records with Jackson, and checks them with Bean Validation. */
+/** Binds JSON request bodies to records with Jackson, and validates them with Bean Validation. */
 @NullMarked
 package io.grapevine.rest.binding;
 

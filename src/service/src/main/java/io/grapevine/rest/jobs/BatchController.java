@@ -42,7 +42,7 @@ final class BatchController {
     return submissions.submit(reader.fromQuery(parameters, batch.type(), batch.content()), prefer);
   }
 
-  /** Submits a batch whose body is nothing but payloads, one on each line. */
+  /** Submits a batch from newline-delimited JSON, with one payload per line. */
   @PostMapping(path = PATH, consumes = ListTypes.ITEMS)
   @Requires(AccessLevel.SUBMIT)
   ResponseEntity<SubmissionView<JobView>> submitLines(
@@ -67,7 +67,7 @@ final class BatchController {
     if (!ListTypes.isChildren(list.mediaType())) {
       throw ProblemException.of(
           ProblemType.INVALID_BATCH,
-          "The form of a batch begins with the part $, of the type %s."
+          "A multipart batch must start with a part named $ of type %s."
               .formatted(ListTypes.CHILDREN));
     }
     return submissions.submit(reader.fromQuery(parameters, null, list), prefer);

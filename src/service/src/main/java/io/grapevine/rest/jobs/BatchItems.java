@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The items of a batch, as a JSON document.
  *
- * @param type the work type of the items; null if the query names it
+ * @param type the work type of the items; null if it is given in the query string
  * @param common an object with the members that all items share
  */
 record BatchItems(
@@ -40,7 +40,7 @@ record BatchItems(
   /**
    * Reads a body with one item per line.
    *
-   * @throws ProblemException if an item is wrong; names the first such item
+   * @throws ProblemException for the first invalid item
    */
   static Content ofLines(byte[] body) {
     try (var _ = RequestBinder.reserveFor(body.length)) {
@@ -66,15 +66,15 @@ record BatchItems(
   public ProblemException refusal(List<PayloadError> errors) {
     return ProblemException.of(
         ProblemType.INVALID_BATCH,
-        "A batch has the members type, a string; common, an object; and items, an array. Options"
-            + " are in the query.",
-        ValidationErrors.shown("", errors));
+        "A batch has the fields type (a string), common (an object) and items (an array). Put"
+            + " options in the query string.",
+        ValidationErrors.forResponse("", errors));
   }
 
   /**
    * The payload of the batch, with one item per line.
    *
-   * @throws ProblemException if an item is wrong
+   * @throws ProblemException if an item is invalid
    */
   Content content() {
     int size = items.stream().mapToInt(item -> item.text().length() + 1).sum();
@@ -93,7 +93,7 @@ record BatchItems(
     private long size;
 
     /**
-     * @param common the text of an object; absent if the items share no members
+     * @param common a JSON object with the members that all items share; null if there are none
      */
     Writer(int bodySize, @Nullable String common) {
       this.out = new ByteArrayOutputStream(bodySize + 1);
@@ -115,7 +115,7 @@ record BatchItems(
 
     private @Nullable String objection(String text, byte[] own) {
       if (count == JobTrees.MAX_JOBS) {
-        return "is one too many: a batch has at most " + JobTrees.MAX_JOBS;
+        return "exceeds the item limit: a batch has at most " + JobTrees.MAX_JOBS;
       }
       if (common != null && !text.startsWith("{")) {
         return "must be an object, since the batch has common members";
@@ -126,10 +126,10 @@ record BatchItems(
         return "has more than " + ChildList.MAX_ITEM_SIZE + " bytes";
       }
       if (size > CommonMembers.MAX_TOTAL_SIZE) {
-        return "is one too many: with their common members, all items have at most %s bytes"
+        return "exceeds the size limit: including their common members, the items may total at most %s bytes"
             .formatted(CommonMembers.MAX_TOTAL_SIZE);
       }
-      return JsonBody.objection(common == null ? text : new String(whole, UTF_8));
+      return JsonBody.syntaxError(common == null ? text : new String(whole, UTF_8));
     }
 
     private void write(byte[] line) {

@@ -36,10 +36,7 @@ import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
 
-/**
- * Streams the results of the items of a batch, or of the children of any parent, in the order in
- * which they have ended.
- */
+/** Streams the results of a batch's items, or of any parent's children, in completion order. */
 @RestController
 final class BatchResultsController {
   private static final Duration FIRST_INTERVAL = Duration.ofMillis(50);
@@ -81,8 +78,8 @@ final class BatchResultsController {
     try (var _ = streams.reserve(client)) {
       response.setContentType(ListTypes.ITEMS);
       ResponseHeaders.sandbox(response);
-      // A HEAD response has no body, so following would never notice that the client has
-      // disconnected.
+      // A HEAD response has no body, so a stream that waits for new results would never notice that
+      // the client has disconnected.
       if (follow && !method.equals(HttpMethod.HEAD)) {
         ResponseHeaders.disableBuffering(response);
         follow(parent, sent, failed, response.getOutputStream());
@@ -93,8 +90,8 @@ final class BatchResultsController {
   }
 
   /**
-   * Polls the store, and less often the longer nothing ends. An empty line keeps the connection
-   * alive.
+   * Polls the store for new results, backing off exponentially while there are none. Sends empty
+   * lines as keep-alives.
    */
   private void follow(Job parent, int after, boolean onlyFailures, OutputStream out)
       throws IOException, InterruptedException {
@@ -108,7 +105,7 @@ final class BatchResultsController {
         return;
       }
       if (!streams.isRunning()) {
-        throw new IOException("this peer stops before the batch has ended");
+        throw new IOException("this peer is shutting down before the batch has finished");
       }
       if (System.nanoTime() - beatAt >= 0) {
         beatAt = System.nanoTime() + heartbeat.toNanos();
@@ -122,7 +119,9 @@ final class BatchResultsController {
     }
   }
 
-  /** Writes the lines after a sequence number, and returns the last one's. */
+  /**
+   * Writes the results after the given sequence number, and returns the last sequence number read.
+   */
   private int writeAfter(JobId parent, int after, boolean onlyFailures, OutputStream out)
       throws IOException {
     int sent = after;

@@ -10,7 +10,7 @@ import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
 
-/** Shows a client the secret with which the callbacks of its own jobs are signed. */
+/** Returns the secret that signs the calling client's callbacks. */
 @RestController
 final class CallbackSecretController {
   private final Access access;

@@ -13,7 +13,7 @@ import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
 
 /**
- * The body of a response with a payload or a result. A slow client keeps only one piece of it in
+ * A payload or result as a response body. It is streamed, so a slow client holds only one chunk in
  * memory.
  */
 final class ContentResource extends AbstractResource {
@@ -25,7 +25,7 @@ final class ContentResource extends AbstractResource {
     this.bytes = bytes;
   }
 
-  /** The response with these bytes, or with the ranges that the request names. */
+  /** Builds the response with the full content, or with the ranges in the {@code Range} header. */
   ResponseEntity<Resource> send(ResponseEntity.BodyBuilder answer, @Nullable String range) {
     try {
       if (range == null

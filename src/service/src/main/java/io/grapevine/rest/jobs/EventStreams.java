@@ -40,16 +40,16 @@ import org.springframework.stereotype.Component;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Sends server-sent events (WHATWG HTML section 9.2), each stream on the thread of its request.
+ * Sends server-sent events (WHATWG HTML section 9.2). Each stream runs on its request's thread.
  *
- * <p>A stream has no queue. A watch only wakes it, and it continues from the last event that the
- * client has, so a slow client costs no memory. If a wake-up comes before its entry can be read,
- * the next heartbeat sends the entry.
+ * <p>A stream has no event queue. A change only wakes the stream, which then reads the events that
+ * follow the last one it sent. A slow client therefore needs no extra memory. If the wake-up
+ * arrives before the event is readable, the event is sent at the next heartbeat.
  */
 @Component
 final class EventStreams implements SmartLifecycle {
 
-  /** The pause after sending changes, which coalesces several changes of a job into one event. */
+  /** The delay after sending changes, which coalesces several changes of a job into one event. */
   private static final Duration COALESCING = Duration.ofMillis(100);
 
   private final CoordinationService service;
@@ -88,9 +88,9 @@ final class EventStreams implements SmartLifecycle {
   }
 
   /**
-   * Sends the history after the given entry, until the job is over or the client disconnects.
+   * Streams a job's events after the given one, until the job finishes or the client disconnects.
    *
-   * @param sent the number of the last entry that the client has
+   * @param sent the sequence number of the last event that the client has received
    * @throws ProblemException if too many streams are open
    */
   void sendHistory(
@@ -104,10 +104,10 @@ final class EventStreams implements SmartLifecycle {
   }
 
   /**
-   * Sends each job of this peer's store that changes, until the client disconnects.
+   * Sends an event whenever a job in this peer's store changes, until the client disconnects.
    *
    * @param wanted the conditions that a job must meet to be sent
-   * @param lastEventId the id of the last event that the client has; null if it has none
+   * @param lastEventId the id of the last event that the client has received, or null
    * @throws ProblemException if too many streams are open
    */
   void sendChanges(
@@ -142,7 +142,8 @@ final class EventStreams implements SmartLifecycle {
   }
 
   /**
-   * Counts a stream against the limits of the peer and of its client, until the result is closed.
+   * Counts a stream against the per-peer and per-client limits, until the returned handle is
+   * closed.
    *
    * @throws ProblemException if too many streams are open
    */
@@ -151,22 +152,22 @@ final class EventStreams implements SmartLifecycle {
       throw tooMany("This peer");
     }
     String subscriber = client.subscriber();
-    Watch place =
+    Watch permit =
         () -> {
           clients.computeIfPresent(subscriber, (_, count) -> count == 1 ? null : count - 1);
           permits.release();
         };
     if (clients.merge(subscriber, 1, Integer::sum) > streamsPerClient) {
-      place.close();
+      permit.close();
       throw tooMany("This client");
     }
-    return place;
+    return permit;
   }
 
   private static ProblemException tooMany(String holder) {
     return ProblemException.temporary(
         ProblemType.TOO_MANY_STREAMS,
-        holder + " has too many open event streams. Close one, or ask for JSON.");
+        holder + " has too many open event streams. Close one, or request JSON instead.");
   }
 
   private void run(Stream stream, Function<Stream, Watch> watching, HttpServletResponse response) {
@@ -192,7 +193,10 @@ final class EventStreams implements SmartLifecycle {
     return open.size();
   }
 
-  /** Ends the streams at once, so that their clients move to another peer early. */
+  /**
+   * Closes all streams at the start of shutdown, so that their clients can reconnect to another
+   * peer promptly.
+   */
   @EventListener(ContextClosedEvent.class)
   void close() {
     open.forEach(Stream::close);
@@ -203,7 +207,7 @@ final class EventStreams implements SmartLifecycle {
     isRunning = true;
   }
 
-  /** Closes the streams that were opened while this peer finished its jobs. */
+  /** Closes the streams that were opened while this peer was draining its jobs. */
   @Override
   public void stop() {
     isRunning = false;
@@ -221,7 +225,7 @@ final class EventStreams implements SmartLifecycle {
     return DEFAULT_PHASE - 1;
   }
 
-  /** The history of one job. */
+  /** The event stream of one job's history. */
   private final class History extends Stream {
     private final JobId job;
     private int sent;
@@ -232,7 +236,7 @@ final class EventStreams implements SmartLifecycle {
     }
 
     @Override
-    boolean sendNews(OutputStream out) throws IOException {
+    boolean sendNewEvents(OutputStream out) throws IOException {
       List<JobEvent> history = store.history(job);
       for (JobEventView event : JobTimeline.of(history, names)) {
         if (event.sequence() > sent) {
@@ -244,13 +248,13 @@ final class EventStreams implements SmartLifecycle {
     }
   }
 
-  /** All jobs, as they change. A client that has missed changes is told to reload its list. */
+  /** The stream of all job changes. A client that has missed changes is told to reload its list. */
   private final class Changes extends Stream {
     private final JobQuery wanted;
 
     /**
-     * The number of the last change that the client has received; negative if it has none from this
-     * process.
+     * The number of the last change sent to the client; negative if the client has received none
+     * from this process.
      */
     private long sent;
 
@@ -260,7 +264,7 @@ final class EventStreams implements SmartLifecycle {
     }
 
     @Override
-    boolean sendNews(OutputStream out) throws IOException, InterruptedException {
+    boolean sendNewEvents(OutputStream out) throws IOException, InterruptedException {
       Map<JobId, Long> changed = sent < 0 ? null : changes.after(sent);
       if (changed == null) {
         sent = changes.count();
@@ -291,7 +295,7 @@ final class EventStreams implements SmartLifecycle {
      * Sends the events that the client has not received yet. Returns true if the stream is
      * complete.
      */
-    abstract boolean sendNews(OutputStream out) throws IOException, InterruptedException;
+    abstract boolean sendNewEvents(OutputStream out) throws IOException, InterruptedException;
 
     void wakeUp() {
       if (wakeUps.availablePermits() == 0) {
@@ -307,15 +311,15 @@ final class EventStreams implements SmartLifecycle {
     void run(HttpServletResponse response) throws IOException, InterruptedException {
       setHeaders(response);
       OutputStream out = response.getOutputStream();
-      long pause = heartbeat.toNanos();
-      // After the close, one more round sends the last changes.
+      long heartbeatNanos = heartbeat.toNanos();
+      // Once the stream is closed, one more iteration sends the remaining events.
       boolean isLast = !isRunning;
-      while (!sendNews(out) && !isLast) {
-        if (System.nanoTime() - writtenAt >= pause) {
+      while (!sendNewEvents(out) && !isLast) {
+        if (System.nanoTime() - writtenAt >= heartbeatNanos) {
           write(out, ":\n\n");
         }
         out.flush();
-        boolean _ = wakeUps.tryAcquire(pause, TimeUnit.NANOSECONDS);
+        boolean _ = wakeUps.tryAcquire(heartbeatNanos, TimeUnit.NANOSECONDS);
         isLast = closed;
       }
       out.flush();

@@ -31,8 +31,11 @@ import org.springframework.web.bind.annotation.RestController;
 /** Lets a client upload a file once, and refer to it in any number of jobs. */
 @RestController
 final class FileController {
-  /** With a bucket, each check of a stored file is a request. */
-  private static final int CHECKS_AT_ONCE = 8;
+  /**
+   * The maximum number of concurrent file checks. With an S3 bucket, each check is a network
+   * request.
+   */
+  private static final int MAX_CONCURRENT_CHECKS = 8;
 
   private static final String PATH = "/api/v1/files";
   private static final int MAX_DIGESTS = 1_000;
@@ -56,8 +59,8 @@ final class FileController {
     public ProblemException refusal(List<PayloadError> errors) {
       return ProblemException.of(
           ProblemType.INVALID_REQUEST,
-          "The body has one member, digests, which is an array.",
-          ValidationErrors.shown("", errors));
+          "The body must be an object with one field, digests, which is an array.",
+          ValidationErrors.forResponse("", errors));
     }
   }
 
@@ -66,7 +69,10 @@ final class FileController {
     this.store = store;
   }
 
-  /** A file of another client is as missing as one that the store lacks. */
+  /**
+   * Returns the digests that the client must upload. A file counts as missing if it is stored only
+   * for other clients.
+   */
   @PostMapping(
       path = PATH + "/missing",
       consumes = MediaType.APPLICATION_JSON_VALUE,
@@ -77,7 +83,7 @@ final class FileController {
         asked.digests().stream()
             .gather(
                 Gatherers.mapConcurrent(
-                    CHECKS_AT_ONCE,
+                    MAX_CONCURRENT_CHECKS,
                     it -> Optional.of(it).filter(_ -> isMissing(caller.client(), new Digest(it)))))
             .flatMap(Optional::stream)
             .toList());
@@ -97,7 +103,7 @@ final class FileController {
   void upload(@PathVariable Digest digest, Upload body) throws IOException {
     Blob file = body.bytes();
     if (!file.digest().equals(digest)) {
-      throw Parameters.wrong(
+      throw Parameters.invalidParameter(
           "digest", "must be the SHA-256 of the body, which is " + file.digest());
     }
     service

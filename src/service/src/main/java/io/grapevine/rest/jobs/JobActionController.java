@@ -47,7 +47,10 @@ import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
 
-/** Retries, cancels, releases and deletes jobs, singly or by a filter, and ends their delays. */
+/**
+ * Retries, cancels, releases and deletes jobs, individually or by filter, and runs delayed jobs
+ * early.
+ */
 @RestController
 @RequestMapping(path = JobController.PATH, produces = MediaType.APPLICATION_JSON_VALUE)
 final class JobActionController {
@@ -77,7 +80,10 @@ final class JobActionController {
           "submittedAfter",
           "submittedBefore");
 
-  /** How long an answer waits for the outcomes of cancellations that are durable already. */
+  /**
+   * How long a bulk cancellation, which is already durable, waits for the jobs' outcomes before it
+   * responds.
+   */
   private static final Duration OUTCOME_LIMIT = Duration.ofSeconds(5);
 
   private static final String ONLY_SUBMITTER =
@@ -91,32 +97,35 @@ final class JobActionController {
   private final JobViews views;
 
   /**
-   * The answer to a call with a filter.
+   * The response to a bulk retry, cancellation or deletion.
    *
    * @param items the retries, or the cancelled or deleted jobs, the oldest first
-   * @param skipped the matching jobs that were left as they are
-   * @param nextCursor the cursor that continues with further jobs; null if there are none
+   * @param skipped the matching jobs that were not changed
+   * @param nextCursor the cursor for the next page of matching jobs; null if there are no more
    */
   record Changes(List<JobView> items, List<Skipped> skipped, @Nullable String nextCursor) {}
 
   record Skipped(String id, String detail) {}
 
-  /** The query parameters of a call by filter, besides those of {@link JobFilter}. */
+  /** The query parameters of a bulk operation, in addition to those of {@link JobFilter}. */
   record Range(
       @Nullable Instant submittedAfter,
       @Nullable Instant submittedBefore,
       @Min(1) @Max(Parameters.MAX_LIMIT) @Nullable Integer limit) {}
 
   /**
-   * Where a retry by filter continues. Its end is fixed by the first call, since it would otherwise
-   * reach its own retries, and never end if those keep failing.
+   * The position at which a bulk retry continues. The first call fixes the upper bound. Otherwise
+   * the operation would reach the retries that it has created, and never finish if they keep
+   * failing.
    *
-   * @param untilMillis the time in the id of the newest job at the first call
+   * @param untilMillis the timestamp in the id of the newest job at the time of the first call
    */
   record RetryCursor(@Nullable JobId after, long untilMillis) {
-    /** Spring converts the query parameter with this method. */
+    /** Parses a cursor. Spring calls this method to convert the query parameter. */
     public static RetryCursor valueOf(String text) {
-      Assert.isTrue(text.matches("[^_]+_[0-9]{1,14}"), "must be the nextCursor of a retry");
+      Assert.isTrue(
+          text.matches("[^_]+_[0-9]{1,14}"),
+          "must be the nextCursor from an earlier retry response");
       String[] parts = text.split("_", 2);
       return new RetryCursor(JobId.parse(parts[0]).orElseThrow(), Long.parseLong(parts[1]));
     }
@@ -166,7 +175,8 @@ final class JobActionController {
       Caller caller) {
     refuseBody(request);
     if (Objects.equals(filter.retried(), true)) {
-      throw Parameters.wrong("retried", "must be false, since a job has only one retry");
+      throw Parameters.invalidParameter(
+          "retried", "must be false, since a job can be retried only once");
     }
     JobFilter notRetried =
         new JobFilter(false, filter.type(), filter.worker(), filter.retrying(), filter.after());
@@ -238,7 +248,7 @@ final class JobActionController {
     if (job.status().isFinal() || job.openAttempt().isPresent()) {
       throw ProblemException.of(
           ProblemType.WRONG_STATE,
-          "The job is %s. Only a job that waits can be made due.".formatted(job.status()));
+          "The job is %s. Only a waiting job can be run early.".formatted(job.status()));
     }
     service.runNow(id);
     return views.full(find(id));
@@ -264,7 +274,8 @@ final class JobActionController {
     if (job.spec().parent() != null) {
       throw ProblemException.of(
           ProblemType.WRONG_STATE,
-          "The job is a child of %s. Release the root of its tree.".formatted(job.spec().parent()));
+          "The job is a child of %s. Release the root job of its tree instead."
+              .formatted(job.spec().parent()));
     }
     if (!job.status().isFinal()) {
       throw ProblemException.of(
@@ -319,19 +330,22 @@ final class JobActionController {
     return store.find(id).orElseThrow(() -> Parameters.jobNotFound(id.toString()));
   }
 
-  /** A filter in the body would be ignored, so the call would change more jobs than were meant. */
+  /**
+   * Rejects a request body. A filter in it would be ignored, so more jobs would change than
+   * intended.
+   */
   private static void refuseBody(HttpEntity<byte[]> request) {
     if (request.hasBody()) {
       throw ProblemException.of(
-          ProblemType.INVALID_REQUEST, "This call takes no body. Put the filter into the query.");
+          ProblemType.INVALID_REQUEST,
+          "This call takes no body. Put the filter in the query string.");
     }
   }
 
   private static void requireFilter(MultiValueMap<String, String> parameters) {
     if (Collections.disjoint(FILTERS, parameters.keySet())) {
-      throw Parameters.wrong(
-          "type",
-          "or another filter must be in the query, so that no call changes all jobs by mistake");
+      throw Parameters.invalidParameter(
+          "type", "or another filter is required, to prevent changing all jobs by mistake");
     }
   }
 
@@ -352,7 +366,7 @@ final class JobActionController {
       Caller caller) {
     for (var parameter : parameters.entrySet()) {
       if (parameter.getValue().stream().anyMatch(String::isBlank)) {
-        throw Parameters.wrong(parameter.getKey(), "must not be empty");
+        throw Parameters.invalidParameter(parameter.getKey(), "must not be empty");
       }
     }
     MultiValueMap<String, String> all = new LinkedMultiValueMap<>(parameters);
@@ -369,7 +383,7 @@ final class JobActionController {
             limit,
             scope);
     if (!query.statuses().stream().allMatch(isAllowed)) {
-      throw Parameters.wrong(
+      throw Parameters.invalidParameter(
           "status", "must be among " + Stream.of(JobStatus.values()).filter(isAllowed).toList());
     }
     return store.list(query);
@@ -384,7 +398,9 @@ final class JobActionController {
       Job job =
           service.await(before.id(), Duration.ofNanos(deadline - System.nanoTime())).orElse(before);
       if (job.status().isFinal() && job.status() != JobStatus.CANCELLED) {
-        skipped.add(new Skipped(job.id().toString(), "It ended as " + job.status() + " first."));
+        skipped.add(
+            new Skipped(
+                job.id().toString(), "The job had already finished as " + job.status() + "."));
       } else {
         cancelled.add(views.accepted(job));
       }

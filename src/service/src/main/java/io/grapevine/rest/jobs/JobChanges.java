@@ -14,15 +14,15 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Component;
 
 /**
- * The latest changes of the jobs in this peer's store, in order, whichever requester made them. It
- * keeps only ids; a job is read when it is sent. Safe for use by many threads.
+ * An ordered log of the latest job changes in this peer's store, including those made by other
+ * requesters. It holds only job ids; a stream reads each job when it sends it. Thread-safe.
  */
 @Component
 final class JobChanges {
   /** The size of the ring buffer of changes. */
   static final int KEPT = 8_192;
 
-  /** Marks this run of the peer, since the numbers begin again after a restart. */
+  /** Identifies this process in event ids, since change numbers start over after a restart. */
   private final String run = UUID.randomUUID().toString().substring(0, 8);
 
   private final JobId[] ring = new JobId[KEPT];
@@ -47,7 +47,7 @@ final class JobChanges {
     watch.close();
   }
 
-  /** Calls the listener after each change, on a thread that must not block. */
+  /** Registers a listener that is called after each change. The listener must not block. */
   Watch listen(Runnable listener) {
     listeners.add(listener);
     return () -> listeners.remove(listener);
@@ -61,7 +61,9 @@ final class JobChanges {
     return run + "-" + change;
   }
 
-  /** The change that an event id names; -1 if the id is malformed or of another process. */
+  /**
+   * Returns the change number in an event id, or -1 if the id is malformed or from another process.
+   */
   long changeOf(@Nullable String eventId) {
     if (eventId == null || !eventId.matches(run + "-[0-9]{1,18}")) {
       return -1;
@@ -71,8 +73,8 @@ final class JobChanges {
   }
 
   /**
-   * The jobs that changed after the given change, each with its latest change, in their order; null
-   * if some changes are no longer kept.
+   * Returns the jobs that changed after the given change, each mapped to its latest change number,
+   * in ascending order. Returns null if some of those changes were overwritten or missed.
    *
    * @param change the number of a change, at least 0
    */

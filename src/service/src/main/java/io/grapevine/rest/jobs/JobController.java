@@ -50,13 +50,15 @@ import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
 
-/** Jobs: submit, list, look up, cancel. */
+/** Submits, lists, reads and cancels jobs. */
 @RestController
 @RequestMapping(path = JobController.PATH, produces = MediaType.APPLICATION_JSON_VALUE)
 final class JobController {
   static final String PATH = "/api/v1/jobs";
 
-  /** Each job may have a result of 64 KiB, so this bounds the size of an answer. */
+  /**
+   * The maximum number of finished jobs per response, since each may include a result of 64 KiB.
+   */
   private static final int MAX_FINISHED = 50;
 
   private final CoordinationService service;
@@ -124,7 +126,10 @@ final class JobController {
           List<JobSubmission> jobs)
       implements RequestRecord {}
 
-  /** The answer to a bulk submission. Whole jobs would cost more than storing them has. */
+  /**
+   * The response to a bulk submission. It contains only summaries, because rendering full jobs
+   * costs more than the insert.
+   */
   record Bulk(List<SubmissionView<Item>> items) {
     record Item(String id, String type, JobStatus status) {
       static Item of(Job job) {
@@ -133,7 +138,10 @@ final class JobController {
     }
   }
 
-  /** Lets a client follow many jobs on one connection. Unfinished jobs are not read. */
+  /**
+   * Returns the finished jobs among the given ids, so that a client can poll many jobs in one
+   * request.
+   */
   @PostMapping(path = "/finished", consumes = MediaType.APPLICATION_JSON_VALUE)
   @Requires(AccessLevel.READ)
   Finished findFinished(@RequestBody Ids body, Caller caller) {
@@ -160,15 +168,15 @@ final class JobController {
 
   record Ids(
       @NotNull(message = "is required")
-          @Size(max = BulkSubmission.MAX_JOBS, message = "must name at most {max} jobs")
+          @Size(max = BulkSubmission.MAX_JOBS, message = "must list at most {max} jobs")
           List<JobId> ids)
       implements RequestRecord {
     @Override
     public ProblemException refusal(List<PayloadError> errors) {
       return ProblemException.of(
           ProblemType.INVALID_REQUEST,
-          "The body has one member, ids, which is an array.",
-          ValidationErrors.shown("", errors));
+          "The body must be an object with one field, ids, which is an array.",
+          ValidationErrors.forResponse("", errors));
     }
   }
 

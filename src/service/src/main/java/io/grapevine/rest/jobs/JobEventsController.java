@@ -30,7 +30,7 @@ import org.springframework.web.bind.annotation.RequestHeader;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
 
-/** The history of one job, and the changes of all jobs. */
+/** Serves the event history of one job, and the change stream of all jobs. */
 @RestController
 final class JobEventsController {
 

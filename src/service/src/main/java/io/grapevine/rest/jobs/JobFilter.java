@@ -17,12 +17,12 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.MultiValueMap;
 
 /**
- * The filters that the list of jobs and the stream of all jobs have in common.
+ * The query parameters that filter jobs in lists, change streams and bulk operations.
  *
  * @param retried whether a retry of the job exists
  * @param worker the id or the name of a peer
- * @param retrying whether the job waits for another attempt
- * @param after a job that these jobs name as their predecessor
+ * @param retrying whether the job is waiting for another attempt
+ * @param after matches only the jobs that have this job as a predecessor
  */
 record JobFilter(
     @Nullable Boolean retried,
@@ -32,7 +32,8 @@ record JobFilter(
     @Nullable JobId after) {
 
   /**
-   * The query for jobs that also have the labels in the parameters, and that the caller may use.
+   * Builds a query from this filter and the remaining request parameters, restricted to the jobs
+   * that the caller may access.
    */
   JobQuery toQuery(
       MultiValueMap<String, String> parameters,
@@ -66,12 +67,12 @@ record JobFilter(
   private static @Nullable String text(MultiValueMap<String, String> parameters, String name) {
     List<String> values = parameters.getOrDefault(name, List.of());
     if (values.size() > 1 || !values.stream().allMatch(Concurrency::isKey)) {
-      throw Parameters.wrong(name, "must be given once, with 1 to 255 characters");
+      throw Parameters.invalidParameter(name, "must be given once, with 1 to 255 characters");
     }
     return parameters.getFirst(name);
   }
 
-  /** Several values may be separated by commas, or come in repeated parameters. */
+  /** Parses statuses, which may be comma-separated or given as repeated parameters. */
   private static Set<JobStatus> statuses(List<String> values) {
     return values.stream()
         .flatMap(value -> Arrays.stream(value.split(",", -1)))
@@ -83,7 +84,8 @@ record JobFilter(
     try {
       return JobStatus.valueOf(text);
     } catch (IllegalArgumentException unknown) {
-      throw Parameters.wrong("status", "must be one or more of " + List.of(JobStatus.values()));
+      throw Parameters.invalidParameter(
+          "status", "must be one or more of " + List.of(JobStatus.values()));
     }
   }
 }

@@ -28,14 +28,14 @@ import org.springframework.web.servlet.config.annotation.InterceptorRegistry;
 import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
 
 /**
- * Intercepts every call about one job or batch, so that no controller can forget the access check
- * of {@link Caller}. For a client that may not use a job, the job does not exist. If this peer's
- * store has the job, this peer answers, even if another peer accepted the job, since peers may
- * share a database. Otherwise the answer is the outcome from the ledger, or a 404 that names the
- * requester to ask.
+ * Intercepts every request for a single job or batch, so that no controller can forget the access
+ * check of {@link Caller}. A job that the client may not access is treated as nonexistent. If the
+ * job is in this peer's store, this peer serves it, even if another peer accepted it, since peers
+ * may share a database. Otherwise the response is the outcome from the ledger, or a 404 that names
+ * the job's requester.
  *
- * <p>A read with {@code Prefer: wait} waits here until the job has ended, so the controllers need
- * not know that preference.
+ * <p>A read with {@code Prefer: wait} blocks here until the job has finished, so the controllers
+ * need not handle that header.
  */
 @Component
 final class JobGate implements HandlerInterceptor, WebMvcConfigurer {
@@ -82,10 +82,11 @@ final class JobGate implements HandlerInterceptor, WebMvcConfigurer {
     String text = String.valueOf(variables.get("id"));
     JobId id = JobId.parse(text).orElseThrow(() -> notFound(text, request));
     if (takesOptions(method) && request.getInputStream().read() >= 0) {
-      // Options in a body would be ignored silently.
+      // Reject a body, because any options in it would be silently ignored.
       throw ProblemException.of(
           ProblemType.INVALID_REQUEST,
-          "This call has no body. Put new options into the query, as in ?attemptTimeout=2h.");
+          "This call takes no body. Put new options in the query string, as in"
+              + " ?attemptTimeout=2h.");
     }
     // GET /jobs/{id} can fall back on the public outcome.
     boolean hasFallback =
@@ -100,7 +101,7 @@ final class JobGate implements HandlerInterceptor, WebMvcConfigurer {
     if (hasFallback && views.broadcastOutcome(id).isPresent()) {
       return true;
     }
-    // The answer depends only on the id, so it does not reveal whether this store has the job.
+    // The response depends only on the id, so it does not reveal whether this store has the job.
     String requesters = otherRequesters(id);
     if (requesters.isEmpty()) {
       throw notFound(text, request);
@@ -109,11 +110,14 @@ final class JobGate implements HandlerInterceptor, WebMvcConfigurer {
         request.getServletPath().startsWith(JobController.PATH)
             ? ProblemType.JOB_NOT_FOUND
             : ProblemType.BATCH_NOT_FOUND,
-        "This peer does not have %s for this client. Ask its requester, %s, unless the two share a database."
+        "This peer does not have %s for this client. Send the request to its requester, %s, unless both peers share a database."
             .formatted(id, requesters));
   }
 
-  /** Names the other peers that may have made an id, which has only a few bits of their own ids. */
+  /**
+   * Returns the names of the other peers that may have created the job id. Several can match,
+   * because a job id contains only a few bits of its requester's peer id.
+   */
   private String otherRequesters(JobId id) {
     return id.mayBelongTo(names.self())
         ? ""

@@ -27,12 +27,18 @@ import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
 
-/** Serves the log of a job. It reads the store, so any requester on that store can follow it. */
+/**
+ * Serves a job's log. The log is read from the store, so any requester that shares the store can
+ * stream it.
+ */
 @RestController
 final class JobLogController {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(400);
 
-  /** A job that waits is read again after so many polls, in case a notification was lost. */
+  /**
+   * The number of poll intervals after which a waiting job is read again, in case a notification
+   * was lost.
+   */
   private static final int POLLS_WHILE_WAITING = 40;
 
   private final CoordinationService service;
@@ -58,7 +64,8 @@ final class JobLogController {
       throws IOException, InterruptedException {
     Job job = store.find(id).orElseThrow(() -> Parameters.jobNotFound(id.toString()));
     boolean follows = follow && !method.equals(HttpMethod.HEAD);
-    // The first permit covers a change between the read above and the start of the watch.
+    // Start with one permit, so that a change between the read above and the start of the watch is
+    // not missed.
     Semaphore changes = new Semaphore(1);
     try (var _ = follows ? streams.reserve(client) : null;
         var _ = follows ? service.watch(id, _ -> changes.release()) : null) {
@@ -66,7 +73,7 @@ final class JobLogController {
       ResponseHeaders.sandbox(response);
       ResponseHeaders.disableBuffering(response);
       Cursor cursor = new Cursor(attempt, response.getOutputStream());
-      while (job != null && cursor.sendNews(job) && follows) {
+      while (job != null && cursor.sendNewOutput(job) && follows) {
         response.flushBuffer();
         int polls = job.openAttempt().isPresent() ? 1 : POLLS_WHILE_WAITING;
         do {
@@ -82,7 +89,7 @@ final class JobLogController {
     }
   }
 
-  /** How far a client has read. */
+  /** A client's read position in the log. */
   private final class Cursor {
     private final @Nullable Integer only;
     private final OutputStream out;
@@ -96,8 +103,8 @@ final class JobLogController {
       this.out = out;
     }
 
-    /** Sends what is new, and returns whether more may follow. */
-    boolean sendNews(Job job) throws IOException {
+    /** Sends the new log output, and returns whether more may follow. */
+    boolean sendNewOutput(Job job) throws IOException {
       for (Job.Attempt each : job.attempts()) {
         int next = each.id().number();
         if (each.mayHaveStarted() && next >= award && (only == null || only == each.number())) {
@@ -119,7 +126,7 @@ final class JobLogController {
         out.write(
             ((isWithinLine ? "\n" : "") + "--- attempt " + number + " ---\n").getBytes(UTF_8));
       }
-      // Decoding replaces whatever a worker has sent that is not UTF-8.
+      // Decoding replaces any invalid UTF-8 that the worker has sent.
       String text = piece.text().text();
       out.write(text.getBytes(UTF_8));
       attempt = number;

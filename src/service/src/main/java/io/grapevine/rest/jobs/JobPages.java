@@ -12,8 +12,8 @@ import java.util.function.Predicate;
 import org.springframework.stereotype.Component;
 
 /**
- * Reads pages of jobs, a few at a time. A long page needs much processor time, and a virtual thread
- * does not yield meanwhile, so health checks would have to wait for all of them.
+ * Reads pages of jobs with limited concurrency. Rendering a large page is CPU-bound, and virtual
+ * threads are not preempted, so many concurrent reads would starve health checks.
  */
 @Component
 final class JobPages {
@@ -28,8 +28,8 @@ final class JobPages {
   }
 
   /**
-   * @param isShown a filter that narrows the page further, which may then have fewer items than its
-   *     limit
+   * @param isShown an additional filter, applied after the query, so the page may have fewer items
+   *     than its limit
    */
   PageView<JobView> read(JobQuery query, Predicate<Job> isShown) {
     readers.acquireUninterruptibly();

@@ -43,14 +43,17 @@ import org.springframework.web.bind.annotation.RestController;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Serves the payload of a job, its files, and its result with the media type that the worker gave
- * it. The worker may be hostile, so a browser must not guess the type or run anything, and saves
- * other types as a file.
+ * Serves a job's payload, files and result, with their original media types. The worker may be
+ * malicious, so the response headers stop browsers from sniffing the type or running scripts, and
+ * all but a few safe types are served as attachments.
  */
 @RestController
 final class JobResultController {
 
-  /** The media type of a value whose files are listed beside its JSON, with their digests. */
+  /**
+   * The media type of a response that contains a JSON value plus a separate list of its files and
+   * their digests.
+   */
   private static final String WITH_FILES = "application/vnd.grapevine.files+json";
 
   private static final Set<String> SHOWN_INLINE =
@@ -95,8 +98,9 @@ final class JobResultController {
   }
 
   /**
-   * Returns false if a hostile worker has sent a file that has no place in the JSON. The response
-   * is buffered by {@code ResponseLimitFilter}, so a slow client cannot hold the reservation.
+   * Sends the JSON with a link in place of each file. Returns false if a file has no placeholder in
+   * the JSON, which only a malicious worker can cause. The response is buffered by {@code
+   * ResponseLimitFilter}, so a slow client cannot hold the heap reservation.
    */
   private static boolean sendWithLinks(JobId id, Content content, HttpServletResponse response)
       throws IOException {
@@ -128,7 +132,7 @@ final class JobResultController {
                         ? Parameters.jobNotFound(id.toString())
                         : ProblemException.of(
                             ProblemType.NOT_FOUND,
-                            "The job has ended, and its payload was dropped to make room."));
+                            "The job has ended, and its payload was deleted to free disk space."));
     requireKept(id, content);
     return sendValue(id, content, range, client, response);
   }
@@ -154,7 +158,7 @@ final class JobResultController {
     }
   }
 
-  /** Returns null if it has written the response itself. */
+  /** Sends a payload or result. Returns null if it was written directly to the servlet response. */
   private @Nullable ResponseEntity<Resource> sendValue(
       JobId id,
       Content content,
@@ -165,7 +169,7 @@ final class JobResultController {
     if (!content.isComposite()) {
       return send(content, content.fileName().orElse(null), range, client, response);
     }
-    // The body of a batch is no JSON, and that of a hostile worker may not be either.
+    // A batch's body is not a JSON value, and a malicious worker's result may not be one either.
     Bytes json =
         JoinedResults.isValue(content) ? content.bytes() : Bytes.wrap("null".getBytes(UTF_8));
     ResponseHeaders.sandbox(response);
@@ -189,9 +193,9 @@ final class JobResultController {
   private static ProblemException gone() {
     return ProblemException.of(
         ProblemType.FILE_GONE,
-        "The job does not have this file any more. Submit the job again. Results stay longer with a"
-            + " higher grapevine.storage.max-results-size, and used payloads and released jobs with"
-            + " a higher max-kept-size.");
+        "The job no longer has this file. Submit the job again. To retain results longer, raise"
+            + " grapevine.storage.max-results-size. To retain used payloads and released jobs"
+            + " longer, raise max-kept-size.");
   }
 
   private static ResponseEntity<Resource> send(
@@ -221,7 +225,8 @@ final class JobResultController {
 
   /**
    * Throws if the bytes are corrupt. Content above {@link #MAX_CHECKED_FIRST} is not verified in
-   * advance: its first download breaks off at the damage, and later ones fail here.
+   * advance: its first download is aborted when it reaches the corruption, and later ones fail
+   * here.
    */
   private static void check(Bytes bytes) {
     try {
@@ -244,8 +249,9 @@ final class JobResultController {
     return ProblemException.of(
         ProblemType.NO_RESULT,
         job.status().isFinal()
-            ? "The job ended as %s and has no result. Its failure says why.".formatted(job.status())
-            : "The job is %s. Retry when it is over, or follow its events."
+            ? "The job ended as %s and has no result. See its failure for the reason."
+                .formatted(job.status())
+            : "The job is %s. Retry when it has finished, or follow its events."
                 .formatted(job.status()));
   }
 }

@@ -73,7 +73,8 @@ final class JobSearch implements Predicate<Job> {
   }
 
   /**
-   * The beginning of the body and the names of the first files, unless retention has deleted those.
+   * Returns the start of the payload and the names of its first files, or an empty string if
+   * retention has deleted the payload.
    */
   private String beginningOf(Job job, Content payload) {
     if (files.isAnyGone(job.id(), payload.largeParts())) {

@@ -42,7 +42,7 @@ final class JobViews {
     this.names = names;
   }
 
-  /** The job as lists show it, without its result. */
+  /** Renders the job for lists, without the content of its result. */
   JobView summary(Job job) {
     return JobView.of(
         job,
@@ -53,7 +53,10 @@ final class JobViews {
         names);
   }
 
-  /** Only a dead job is worth this further query. A child has its files in its part. */
+  /**
+   * Returns the payload's file names. This needs an extra query, so it is done only for dead jobs.
+   * A child's file names are already in its {@code part}.
+   */
   private List<String> payloadFilesOf(Job job) {
     return job.status().isDead() && job.spec().parent() == null
         ? store.trees().payloadFilesOf(job.id())
@@ -64,18 +67,24 @@ final class JobViews {
     return job.spec().parent() == null ? null : store.trees().partOf(job.spec()).orElse(null);
   }
 
-  /** Renders a job even if the store fails, so that the client still learns of its acceptance. */
+  /**
+   * Renders a job without reading the store, so that its acceptance is reported even if the store
+   * fails.
+   */
   JobView accepted(Job job) {
     return JobView.summary(job, names);
   }
 
-  /** What the store knows of a job besides its history. */
+  /**
+   * Reads the job's state that is not part of its history, such as its wait reason, from the store.
+   */
   private Circumstances stored(Job job) {
     if (job.status() == JobStatus.SCHEDULED) {
       Wait wait = store.queue().waitOf(job.id()).orElse(null);
       if (wait == null) {
         return new Circumstances(
-            new WaitText.Wait(Cause.SLOT, "It is due, and about to get a worker."),
+            new WaitText.Wait(
+                Cause.SLOT, "The job is due and is about to be assigned to a worker."),
             job.refusals(),
             null,
             null);
@@ -113,7 +122,10 @@ final class JobViews {
         .isPresent();
   }
 
-  /** Whether a job in the queue waits for disk space, or for a payload that cannot be read. */
+  /**
+   * Returns the wait reason if a queued job is blocked by a lack of disk space or an unreadable
+   * payload.
+   */
   private Optional<WaitText.Wait> waitForStorage(Job job) {
     Optional<TreeOrder.Wait> inOrder = store.treeOrder().waitOf(job.spec());
     if (inOrder.isPresent() || job.attempts().isEmpty()) {
@@ -128,9 +140,10 @@ final class JobViews {
         : Optional.empty();
   }
 
-  /** Like {@link #stored}, but asks the scheduler why the job waits if it is in the queue. */
+  /** Like {@link #stored}, but asks the scheduler for the wait reason if the job is queued. */
   private Circumstances circumstances(Job job) {
-    // A batch or a retry has its list before it counts as a parent.
+    // A batch or a retry may already have a stored list of children before it is marked as a
+    // parent.
     boolean mayHaveList =
         job.isParent() || job.spec().isBatch() || job.spec().options().retryOf() != null;
     Optional<Cause> obstacle =
@@ -140,7 +153,8 @@ final class JobViews {
           WaitText.of(obstacle.get()), List.of(), null, null, stored(job).children(), null, null);
     }
     if (job.isParent() && job.outcome() == null) {
-      // A parent waits for whatever its next child waits for, unless other children are working.
+      // A parent reports the wait reason of its first unfinished child, unless other children are
+      // running.
       JobTrees.Counts children = store.trees().counts(job.id());
       Optional<Circumstances> next =
           store
@@ -176,7 +190,7 @@ final class JobViews {
         .orElseGet(() -> stored(job));
   }
 
-  /** The job with its result, which is read only if there is one. */
+  /** Renders the job in full, including its result if it has one. */
   JobView full(Job job) {
     ResultView result =
         job.outcome() != null && job.outcome().hasResult()

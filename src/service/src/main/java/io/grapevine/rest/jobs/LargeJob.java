@@ -21,7 +21,7 @@ import tools.jackson.core.JsonToken;
 /**
  * A job submission that was spooled to disk, split into its options and its payload.
  *
- * @param options the body with a small value in place of the payload
+ * @param options the request body, with a placeholder instead of the payload
  * @param payload one JSON value in UTF-8, without duplicate keys
  */
 record LargeJob(Bytes options, Bytes payload) {
@@ -94,13 +94,13 @@ record LargeJob(Bytes options, Bytes payload) {
   }
 
   /**
-   * Validates the payload, doubling the memory reservation until the check fits. Jackson's own
+   * Validates the payload, doubling the memory reservation until it is large enough. Jackson's own
    * detection of duplicate keys would use unbounded memory.
    */
   private static void check(Bytes payload) {
-    for (long room = NAMES_FREE; ; room *= 2) {
-      try (var _ = HeapBudget.PARSING.reserve(room - NAMES_FREE)) {
-        if (checkWithin(room, payload)) {
+    for (long maxHeap = NAMES_FREE; ; maxHeap *= 2) {
+      try (var _ = HeapBudget.PARSING.reserve(maxHeap - NAMES_FREE)) {
+        if (checkWithin(maxHeap, payload)) {
           return;
         }
       }
@@ -109,9 +109,9 @@ record LargeJob(Bytes options, Bytes payload) {
 
   /**
    * Checks syntax, depth and duplicate keys. Returns false if the member names need more than
-   * {@code room} bytes.
+   * {@code maxHeap} bytes.
    */
-  private static boolean checkWithin(long room, Bytes payload) {
+  private static boolean checkWithin(long maxHeap, Bytes payload) {
     Deque<Set<String>> open = new ArrayDeque<>();
     long used = 0;
     try (JsonParser parser = JsonText.parser(payload, UTF_8)) {
@@ -125,13 +125,13 @@ record LargeJob(Bytes options, Bytes payload) {
           case PROPERTY_NAME -> {
             if (!open.element().add(parser.currentName())) {
               throw JsonBody.malformed(
-                  "The payload has a member twice", parser.currentTokenLocation());
+                  "The payload has a duplicate key", parser.currentTokenLocation());
             }
             used += weight(parser.currentName());
           }
           default -> {}
         }
-        if (used > room) {
+        if (used > maxHeap) {
           return false;
         }
       }

@@ -21,8 +21,8 @@ import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
 
 /**
- * The last hour of each queue. The counts come from the kept jobs, and the run times from the
- * ledger.
+ * Reports each queue's activity in the last hour. The counts come from the jobs that are still in
+ * the store, and the run times from the ledger.
  */
 @RestController
 final class QueueActivityController {
@@ -32,8 +32,8 @@ final class QueueActivityController {
   private static final int RUN_TIME_SAMPLE = 200;
 
   /**
-   * An answer is reused for this multiple of the time that it took, so that clients cannot load a
-   * large store.
+   * A response is cached for this multiple of the time that it took to compute, so that polling
+   * clients cannot overload a large store.
    */
   private static final int REUSE_FACTOR = 20;
 
@@ -46,8 +46,8 @@ final class QueueActivityController {
   record Hour(List<QueueActivity> items) {}
 
   /**
-   * The counts are for periods of five minutes, the oldest first. The run times are those of the
-   * latest successes.
+   * One queue's activity. The counts are per five-minute period, oldest first. The run times are
+   * sampled from the latest successful jobs.
    */
   record QueueActivity(
       String type,

@@ -48,7 +48,7 @@ import tools.jackson.databind.annotation.JsonDeserialize;
 @RestController
 @RequestMapping(path = "/api/v1/queues", produces = MediaType.APPLICATION_JSON_VALUE)
 final class QueueController {
-  /** The members that only answers have. They are ignored, so a client can put what it has read. */
+  /** Response-only members. They are ignored in requests, so a client can PUT what it has read. */
   private static final List<String> READ_ONLY =
       List.of("type", "waiting", "scheduled", "running", "dead", "oldestWaitingFor", "workers");
 
@@ -75,8 +75,8 @@ final class QueueController {
       Queues.Defaults defaults) {}
 
   /**
-   * New rules for a queue. One that is absent or null stays as it is, except that null removes the
-   * rate limit.
+   * A partial update of a queue's rules. An absent or null member leaves its rule unchanged, except
+   * that null removes the rate limit.
    *
    * @param rateLimit the new rate limit, or empty to remove the limit
    */
@@ -166,7 +166,8 @@ final class QueueController {
     if (change.defaults() != null) {
       queues.setDefaults(type, change.defaults().toDefaults());
     }
-    // A pause begins first and ends last, so that no job slips through between the changes.
+    // Pause before the other changes and resume after them, so that no job starts under partly
+    // updated rules.
     if (Objects.equals(change.paused(), true)) {
       queues.setPaused(type, true);
     }

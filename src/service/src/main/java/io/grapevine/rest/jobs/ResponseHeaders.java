@@ -9,15 +9,15 @@ final class ResponseHeaders {
   private ResponseHeaders() {}
 
   /**
-   * Tells browsers to run no script and to guess no type. The content of a hostile peer would
-   * otherwise have the same origin as the web UI of this peer.
+   * Tells browsers not to run scripts or sniff the content type. Content from a malicious peer
+   * would otherwise have the same origin as this peer's web UI.
    */
   static void sandbox(HttpServletResponse response) {
     response.setHeader("Content-Security-Policy", "sandbox; default-src 'none'");
     response.setHeader("X-Content-Type-Options", "nosniff");
   }
 
-  /** Tells proxies to forward each write at once and to store nothing. */
+  /** Tells proxies not to buffer or cache the response. */
   static void disableBuffering(HttpServletResponse response) {
     response.setHeader("Cache-Control", "no-store, no-transform");
     response.setHeader("X-Accel-Buffering", "no");

@@ -50,15 +50,18 @@ import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
 
 /**
- * Schedules: put, look up, list, run, delete. Each client has its own names, and an administrator
- * reaches those of another with the parameter {@code submitter}.
+ * Creates, reads, lists, runs and deletes schedules. Schedule names are scoped per client. An
+ * administrator can access another client's schedules with the {@code submitter} parameter.
  */
 @RestController
 @RequestMapping(path = ScheduleController.PATH, produces = MediaType.APPLICATION_JSON_VALUE)
 final class ScheduleController {
   static final String PATH = "/api/v1/schedules";
 
-  /** A payload has up to 128 KB, so a page of schedules is shorter than other pages. */
+  /**
+   * The maximum page size. It is lower than for other lists, since each schedule has a payload of
+   * up to 128 KB.
+   */
   private static final int MAX_LIMIT = 100;
 
   /**
@@ -75,7 +78,10 @@ final class ScheduleController {
   private final WorkCatalog catalog;
   private final JobViews views;
 
-  /** A schedule to store. With {@code paused} alone, it pauses or resumes the stored one. */
+  /**
+   * A schedule to store. If only {@code paused} is set, the request pauses or resumes the existing
+   * schedule.
+   */
   record ScheduleSubmission(
       @Nullable String cron,
       @Nullable ZoneId zone,
@@ -99,7 +105,7 @@ final class ScheduleController {
             "must be a cron expression such as 0 3 * * *, but " + malformed.getMessage(), "cron");
       }
       if (job == null) {
-        errors.add("must be an object, as for the submission of a job", "job");
+        errors.add("must be an object in the format of a job submission", "job");
       }
     }
 
@@ -125,7 +131,8 @@ final class ScheduleController {
       Caller caller,
       ApiClient client) {
     if (!Schedule.isName(name)) {
-      throw Parameters.wrong("name", "must be 1 to 63 letters, digits or characters of ._-");
+      throw Parameters.invalidParameter(
+          "name", "must be 1 to 63 letters, digits or characters of ._-");
     }
 
     String owner = owner(submitter, caller, client);
@@ -189,7 +196,7 @@ final class ScheduleController {
       ApiClient client) {
     String[] last = (cursor.isEmpty() ? "~" : cursor).split("~", 2);
     if (last.length < 2 || !WellFormedText.isWellFormed(cursor)) {
-      throw Parameters.wrong("cursor", "must be the nextCursor of an earlier page");
+      throw Parameters.invalidParameter("cursor", "must be the nextCursor of an earlier page");
     }
     String owner = caller.isAdministrator() ? null : client.name();
     List<Schedule> found = schedules.list(owner, new Schedule.Id(last[0], last[1]), limit + 1);
@@ -219,17 +226,21 @@ final class ScheduleController {
                     ProblemType.NOT_FOUND,
                     "This client has no schedule with this name. GET "
                         + PATH
-                        + " lists the schedules, and an administrator reaches that of another"
-                        + " client with ?submitter=NAME."));
+                        + " lists the schedules. An administrator can access another client's"
+                        + " schedule with ?submitter=NAME."));
   }
 
-  /** The client whose schedule a call means. */
+  /**
+   * Returns the owner of the requested schedule: the caller, or the client named in {@code
+   * submitter}.
+   */
   private static String owner(@Nullable String submitter, Caller caller, ApiClient client) {
     String own = client.name();
     String named = requireNonNullElse(submitter, own);
     if (!named.equals(own) && !caller.isAdministrator()) {
       throw ProblemException.of(
-          ProblemType.RIGHT_MISSING, "The schedules of other clients need the right admin.");
+          ProblemType.RIGHT_MISSING,
+          "Accessing another client's schedules requires the admin right.");
     }
     return WellFormedText.of(named);
   }

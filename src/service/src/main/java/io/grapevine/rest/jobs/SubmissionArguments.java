@@ -17,8 +17,8 @@ import org.springframework.web.context.request.RequestAttributes;
 import org.springframework.web.context.request.RequestContextHolder;
 
 /**
- * Turns submissions into the arguments of controllers. The body of a job may have any size, so a
- * large one is streamed to disk.
+ * Argument resolvers for job submissions. A job's request body may be of any size, so a large one
+ * is streamed to disk.
  */
 @Configuration(proxyBeanMethods = false)
 class SubmissionArguments {
@@ -60,7 +60,8 @@ class SubmissionArguments {
   }
 
   private Upload upload(HttpServletRequest request) {
-    // This spares the client a long upload. The body has a little more than the payload.
+    // Reject an oversized job before the client uploads it. The body is slightly larger than the
+    // payload, so allow for that overhead.
     long length = request.getContentLengthLong();
     if (service.refusalOfSize(length - length / 100 - Bytes.MAX_PIECE).isPresent()) {
       throw Submissions.refusal(
@@ -68,8 +69,8 @@ class SubmissionArguments {
     }
     String client = client(request);
     FileFolder.Scope scope =
-        folder.openFor(Access.shareOf(request), () -> store.bytesStoredBy(client));
-    // The scope is closed when the request ends, however it ends.
+        folder.openFor(Access.accountOf(request), () -> store.bytesStoredBy(client));
+    // Close the scope when the request ends, even if it fails.
     RequestContextHolder.currentRequestAttributes()
         .registerDestructionCallback("upload", scope::close, RequestAttributes.SCOPE_REQUEST);
     return new Upload(request, client, scope, store.files());

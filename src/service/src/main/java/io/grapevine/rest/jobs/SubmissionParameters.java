@@ -4,8 +4,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the submission of a batch or a raw payload says outside of its body. The options are in the
- * query, since the body is taken.
+ * The parts of a batch or raw submission that are outside the request body. The options are in the
+ * query string, since the body holds the payload.
  */
 record SubmissionParameters(
     Map<String, String[]> query, String client, @Nullable String idempotencyKey) {

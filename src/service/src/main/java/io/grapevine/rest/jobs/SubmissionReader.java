@@ -30,12 +30,16 @@ import tools.jackson.core.JsonPointer;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Turns submissions into requests for jobs, whether their options are in the body or in the query.
+ * Converts HTTP submissions to job requests, with the options taken from the body or the query
+ * string.
  */
 @Component
 final class SubmissionReader {
 
-  /** These options have a query parameter that is repeated for each of their values. */
+  /**
+   * Maps each multi-valued option to its query parameter, which has a singular name and is repeated
+   * per value.
+   */
   private static final Map<String, String> SINGULARS =
       Map.of("labels", "label", "workers", "worker", "readers", "reader");
 
@@ -44,7 +48,9 @@ final class SubmissionReader {
 
   private final RequestBinder binder;
 
-  /** Reads an example, so that the first client does not wait until the classes are loaded. */
+  /**
+   * Parses a sample job as a warm-up, so that the first request does not wait for class loading.
+   */
   SubmissionReader(RequestBinder binder) {
     this.binder = binder;
     binder.bind(
@@ -73,8 +79,8 @@ final class SubmissionReader {
   }
 
   /**
-   * Reads a job. Response-only members are ignored, so that a client can send a job again as it was
-   * shown.
+   * Reads a job. Response-only members are ignored, so that a client can resubmit a job that it has
+   * read.
    *
    * @throws ProblemException if the body is not a job
    */
@@ -85,7 +91,7 @@ final class SubmissionReader {
   /**
    * Converts a job that is a member of a larger body.
    *
-   * @param pointer the JSON pointer to that member, for the errors
+   * @param pointer the JSON pointer to that member, used in error messages
    */
   JobRequest jobAt(
       String pointer, JobSubmission job, String client, @Nullable String idempotencyKey) {
@@ -96,7 +102,7 @@ final class SubmissionReader {
   /**
    * Reads a job whose body is its payload, and whose options are in the query.
    *
-   * @throws ProblemException if an option is wrong, or JSON is malformed
+   * @throws ProblemException if an option is invalid, or a JSON payload is malformed
    */
   JobRequest rawJob(WorkType type, SubmissionParameters query, Content body) {
     if (body.isJson() && !body.files().isLone()) {
@@ -114,10 +120,10 @@ final class SubmissionReader {
   /**
    * Reads a request whose options are in the query.
    *
-   * @param type the work type, or null if the query has to name it
+   * @param type the work type, or null if it must be given in the query string
    */
   JobRequest fromQuery(SubmissionParameters query, @Nullable WorkType type, Content payload) {
-    // The query becomes the JSON of a job, so that the same constraints apply to both.
+    // Convert the query string to a JSON submission, so that both forms get the same validation.
     ObjectNode json =
         JsonBody.VALUES
             .createObjectNode()
@@ -135,7 +141,7 @@ final class SubmissionReader {
             JobSubmission.class,
             (_, errors) -> invalidQuery(errors));
     if (type != null && !type.equals(job.type())) {
-      throw Parameters.wrong("type", "must not differ from the type in the body");
+      throw Parameters.invalidParameter("type", "must not differ from the type in the body");
     }
     return new JobRequest(
         job.type(),
@@ -156,7 +162,7 @@ final class SubmissionReader {
         type == Integer.class
             || type == Boolean.class
             || RequestRecord.class.isAssignableFrom(type);
-    return isJson && JsonBody.objection(values[0]) == null ? new RawJson(values[0]) : values[0];
+    return isJson && JsonBody.syntaxError(values[0]) == null ? new RawJson(values[0]) : values[0];
   }
 
   private static String parameterOf(String member) {

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.http.ResponseEntity;
 import org.springframework.stereotype.Component;
 
-/** Submits and cancels jobs, and turns the answers of the service into HTTP responses. */
+/** Submits and cancels jobs, and converts the service's results to HTTP responses. */
 @Component
 final class Submissions {
 
@@ -44,10 +44,10 @@ final class Submissions {
   }
 
   /**
-   * Submits a job, and waits for its outcome if the client prefers that. The response is 200 with
-   * the outcome, else 202.
+   * Submits a job, and waits for its outcome if the request has {@code Prefer: wait}. The status is
+   * 200 if the job finished within that wait, and 202 otherwise.
    *
-   * @param prefer the header {@code Prefer}
+   * @param prefer the value of the {@code Prefer} header
    * @throws ProblemException if the job is not accepted
    */
   ResponseEntity<SubmissionView<JobView>> submit(JobRequest request, @Nullable String prefer) {
@@ -84,7 +84,7 @@ final class Submissions {
   }
 
   /**
-   * Submits all of these jobs, or none.
+   * Submits the jobs atomically: either all are accepted, or none.
    *
    * @throws ProblemException if they are not accepted
    */
@@ -105,7 +105,7 @@ final class Submissions {
   }
 
   /**
-   * The problem for a job that was not accepted.
+   * Returns the problem response for a rejected job.
    *
    * @param pointer the JSON pointer to the job in the body of the request
    */
@@ -116,7 +116,7 @@ final class Submissions {
       case Submission.KeyConflict conflict ->
           ProblemException.of(
                   ProblemType.IDEMPOTENCY_CONFLICT,
-                  "Job %s used this Idempotency-Key for another request. Use a new one."
+                  "Job %s used this Idempotency-Key for a different request. Use a new key."
                       .formatted(conflict.existing()))
               .at(JobController.PATH + "/" + conflict.existing());
       case Submission.InvalidPayload(List<PayloadError> errors) ->
@@ -138,8 +138,8 @@ final class Submissions {
           ProblemException.temporary(
               ProblemType.STORAGE_UNAVAILABLE,
               storage.fault().sentence()
-                  + " The job may not have been stored. Send the same request again; with an"
-                  + " Idempotency-Key it stays one job.",
+                  + " The job may not have been stored. Send the same request again; an"
+                  + " Idempotency-Key prevents a duplicate job.",
               storage.retryAfter());
       case Submission.NotAccepting not ->
           ProblemException.temporary(ProblemType.NOT_ACCEPTING, not.detail(), not.retryAfter());
@@ -163,29 +163,32 @@ final class Submissions {
   }
 
   /**
-   * Cancels a job, and waits some seconds at most until that is in the store, so that a crash
+   * Cancels a job, and waits up to a few seconds until the cancellation is durable, so that a crash
    * cannot undo it.
    *
    * @return the job, or empty if it is unknown
-   * @throws ProblemException if it ended in another way before
-   * @throws StoreAccessException if the outcome is not in the store in time
+   * @throws ProblemException if the job has already finished with another status
+   * @throws StoreAccessException if the cancellation is not stored in time
    */
   Optional<Job> cancel(JobId id) {
     return service.cancel(id, "cancelled by the client").map(this::cancelled);
   }
 
   private Job cancelled(Cancellation answer) {
-    // The answer has the job as it was before, so it is read again.
+    // The returned job predates the cancellation, so read it again.
     Job job = answer.tooLate() ? answer.job() : awaited(answer.job(), Duration.ZERO);
     if (answer.tooLate() || (job.status().isFinal() && job.status() != JobStatus.CANCELLED)) {
       throw ProblemException.of(
           ProblemType.JOB_FINISHED,
-          "It ended as %s before it could be cancelled.".formatted(job.status()));
+          "The job ended as %s before it could be cancelled.".formatted(job.status()));
     }
     return job;
   }
 
-  /** The answer to a call that has made a job at another path than that of the jobs. */
+  /**
+   * Returns a 202 response with the new job's {@code Location}, as for a retry or a manual run of a
+   * schedule.
+   */
   static ResponseEntity<JobView> created(JobView job) {
     return ResponseEntity.accepted()
         .location(URI.create(Links.to(JobController.PATH + "/" + job.id())))

@@ -33,13 +33,13 @@ record Upload(HttpServletRequest request, String client, FileFolder.Scope scope,
     T from(InputStream body) throws IOException;
   }
 
-  /** Reads the body as it is. */
+  /** Reads the body as raw bytes. */
   Blob bytes() throws DiskFullException {
     return read(body -> scope.write(out -> out.writeAll(body)));
   }
 
   /**
-   * Reads a raw body, a lone file or a form.
+   * Reads a raw body, a single file or a multipart form.
    *
    * @throws ProblemException if it is malformed, or refers to a file that the client does not have
    */
@@ -67,20 +67,21 @@ record Upload(HttpServletRequest request, String client, FileFolder.Scope scope,
             () ->
                 ProblemException.of(
                     ProblemType.UNKNOWN_FILE,
-                    "This client has no file %s here. Send its bytes.".formatted(digest)));
+                    "This client has no file %s on this peer. Upload the file's content."
+                        .formatted(digest)));
   }
 
   private <T> T read(Reading<T> reading) throws DiskFullException {
     try {
       if (request.getContentLengthLong() > Bytes.MAX_PIECE) {
-        scope.allowance().requireRoom(request.getContentLengthLong());
+        scope.allowance().requireSpace(request.getContentLengthLong());
       }
       return reading.from(request.getInputStream());
     } catch (DiskFullException full) {
       throw full;
     } catch (IOException broken) {
       throw new HttpMessageNotReadableException(
-          "the body is broken", broken, new ServletServerHttpRequest(request));
+          "the request body cannot be read", broken, new ServletServerHttpRequest(request));
     }
   }
 }

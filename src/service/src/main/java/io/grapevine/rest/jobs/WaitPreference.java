@@ -12,8 +12,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The preference {@code wait} of the header {@code Prefer} (RFC 7240 section 4.3). As section 2
- * requires, unknown preferences are ignored, and the first of repeated ones counts.
+ * Parses the {@code wait} preference of the {@code Prefer} header (RFC 7240 section 4.3). As
+ * section 2 requires, unknown preferences are ignored, and only the first occurrence of a
+ * preference is used.
  */
 final class WaitPreference {
 
@@ -28,7 +29,8 @@ final class WaitPreference {
   /**
    * How long a read of a job or a result may wait.
    *
-   * @return empty for any other call, or if the client does not want to wait
+   * @return the wait, or empty if the endpoint does not support waiting or the client did not
+   *     request it
    */
   static Optional<Duration> ofRead(HttpServletRequest request, Duration limit) {
     return parse(Parameters.header(request, "Prefer"), limit)
@@ -39,12 +41,12 @@ final class WaitPreference {
                     .matches());
   }
 
-  /** Formats a wait for the header {@code Preference-Applied}. */
+  /** Formats a wait for the {@code Preference-Applied} header. */
   static String format(Duration wait) {
     return "wait=" + wait.toSeconds();
   }
 
-  /** How long the client would wait, at most the limit; empty if it does not say, or says 0. */
+  /** Returns the requested wait, capped at the limit, or empty if it is absent or zero. */
   static Optional<Duration> parse(@Nullable String header, Duration limit) {
     if (header == null) {
       return Optional.empty();

@@ -19,7 +19,8 @@ import org.springframework.web.util.UriUtils;
 /**
  * A file of a payload or result.
  *
- * @param place the JSON pointer of its null; empty if it is the whole value
+ * @param place the JSON pointer to the file's null placeholder; empty if the file is the entire
+ *     value
  * @param gone true if retention has deleted the file, otherwise null
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -33,7 +34,7 @@ public record FileView(
     @Nullable Boolean gone) {
   private static final int FILES_PER_QUERY = 100;
 
-  /** Shows the files of a job's list. The store is asked while the stream is read. */
+  /** Returns views of a job's files. The store is queried lazily, as the stream is consumed. */
   public static Stream<FileView> allOf(JobId job, FileList list, JobFiles store) {
     Function<FileEntry, String> linkTo = linksOf(job);
     return list.stream()
@@ -46,7 +47,10 @@ public record FileView(
             });
   }
 
-  /** Makes the links to the files of a job, as the client of the current request sees them. */
+  /**
+   * Returns a function that builds the download link of a job's file, including the current
+   * request's proxy prefix.
+   */
   public static Function<FileEntry, String> linksOf(JobId job) {
     String folder = Links.to("/api/v1/jobs/" + job + "/files/");
     return file -> folder + file.blob().digest() + "?name=" + UriUtils.encode(file.name(), UTF_8);

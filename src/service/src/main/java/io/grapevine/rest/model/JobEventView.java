@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  * One event of a job, as JSON: the schema {@code JobEvent} of the contract.
  *
  * @param sequence the event's position among the events of the job, from 1
- * @param step the step of the protocol, 1 to 6; absent if the event belongs to none
- * @param members the further members that its kind has
+ * @param step the protocol step, 1 to 6; absent if the event is not part of a step
+ * @param members the additional JSON members, which depend on the event's kind
  */
 public record JobEventView(
     int sequence,
@@ -20,7 +20,7 @@ public record JobEventView(
     Instant at,
     @JsonAnyGetter Map<String, Object> members) {
 
-  /** The kinds of events, with their steps as masa-oracle issue 507 numbers them. */
+  /** The kinds of events, with their protocol steps as numbered in masa-oracle issue 507. */
   public enum EventKind {
     SUBMITTED(null),
     RELEASED(null),

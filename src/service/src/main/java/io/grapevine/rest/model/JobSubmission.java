@@ -41,9 +41,9 @@ import tools.jackson.databind.annotation.JsonSerialize;
 import tools.jackson.databind.ser.std.ToStringSerializer;
 
 /**
- * A job as clients send it, and as answers show its options. {@link JobOptions} explains them. An
- * option that a submission leaves out is null. Calls that have the options in their query derive
- * their parameters from these components.
+ * The JSON form of a job submission, which also renders a job's options in responses. {@link
+ * JobOptions} describes the options. An omitted option is null. Endpoints that accept options in
+ * the query string derive their parameters from these components.
  *
  * @param submittedAt the submission time, present if the client sends back a job that it has read
  */
@@ -77,16 +77,16 @@ public record JobSubmission(
     @Nullable String concurrencyKey,
     @Range(min = 1, max = Concurrency.MAX_LIMIT, message = IN_RANGE)
         @Nullable Integer concurrencyLimit,
-    @Size(max = JobOptions.MAX_PREDECESSORS, message = "must name at most {max} jobs")
+    @Size(max = JobOptions.MAX_PREDECESSORS, message = "must list at most {max} jobs")
         @JsonSerialize(contentUsing = ToStringSerializer.class)
         @Nullable List<JobId> after,
-    @Size(max = JobOptions.MAX_PREDECESSORS, message = "must name at most {max} jobs")
+    @Size(max = JobOptions.MAX_PREDECESSORS, message = "must list at most {max} jobs")
         @JsonSerialize(contentUsing = ToStringSerializer.class)
         @Nullable List<JobId> afterAny,
     @Size(
             min = 1,
             max = Concurrency.MAX_KEY_LENGTH,
-            message = "must be a text of {min} to {max} characters")
+            message = "must be a string of {min} to {max} characters")
         @Nullable String uniqueKey,
     @JsonSerialize(using = ToStringSerializer.class) @Nullable JobId payloadFrom,
     @JsonProperty(access = JsonProperty.Access.WRITE_ONLY) @Nullable RawJson submittedAt)
@@ -94,7 +94,7 @@ public record JobSubmission(
 
   /** The JSON form of a {@link BackoffPolicy}. */
   public record BackoffView(
-      @NotNull(message = "is required: the first pause, such as 30s")
+      @NotNull(message = "is required: the first delay, such as 30s")
           @DurationMin(inclusive = false, message = ABOVE_ZERO)
           Duration initial,
       @Nullable Duration max)
@@ -112,13 +112,13 @@ public record JobSubmission(
   }
 
   /**
-   * Shows a job.
+   * Converts a job's type, payload and options to their JSON form.
    *
    * @param known the job's options; null if only its outcome is known
    */
   static JobSubmission of(WorkType type, @Nullable RawJson payload, @Nullable JobOptions known) {
     JobOptions options = requireNonNullElse(known, JobOptions.DEFAULTS);
-    BackoffPolicy pauses = options.backoff();
+    BackoffPolicy backoff = options.backoff();
     Concurrency concurrency = options.concurrency();
     return new JobSubmission(
         type,
@@ -137,7 +137,7 @@ public record JobSubmission(
         options.callback(),
         options.runAt(),
         options.delay(),
-        pauses == null ? null : new BackoffView(pauses.initial(), pauses.max()),
+        backoff == null ? null : new BackoffView(backoff.initial(), backoff.max()),
         concurrency == null ? null : concurrency.key(),
         concurrency == null ? null : concurrency.limit(),
         orEmpty(options.after()),
@@ -154,7 +154,7 @@ public record JobSubmission(
 
   @Override
   public void check(Errors errors) {
-    String objection = payload == null ? null : JsonBody.objection(payload.text());
+    String objection = payload == null ? null : JsonBody.syntaxError(payload.text());
     if (objection != null) {
       throw errors.malformed("The payload " + objection);
     }
@@ -180,7 +180,7 @@ public record JobSubmission(
             });
   }
 
-  /** The payload as the job keeps it. */
+  /** Returns the payload in the form in which it is stored. */
   public Content content() {
     return payloadFrom != null || payload == null
         ? JobRequest.PENDING_PAYLOAD
@@ -190,7 +190,7 @@ public record JobSubmission(
   /**
    * Converts the options of a valid submission.
    *
-   * @param refusal makes the problem for an invalid reader
+   * @param refusal creates the problem to throw if a reader name is invalid
    */
   public JobOptions toOptions(Function<List<PayloadError>, ProblemException> refusal) {
     List<ReaderName> clients = new ArrayList<>();
@@ -202,9 +202,11 @@ public record JobSubmission(
               new PayloadError(
                   "/readers/" + clients.size(), String.valueOf(invalid.getMessage()))));
     }
-    // An answer shows a delay together with the time that followed from it.
-    boolean isAnswer = submittedAt != null && !submittedAt.equals(RawJson.NULL);
-    boolean hasDelay = delay != null && !delay.isZero() && (!isAnswer || runAt == null);
+    // Responses contain both delay and the derived runAt. If a client sends a response back, use
+    // runAt.
+    boolean isResubmittedResponse = submittedAt != null && !submittedAt.equals(RawJson.NULL);
+    boolean hasDelay =
+        delay != null && !delay.isZero() && (!isResubmittedResponse || runAt == null);
     return JobOptions.builder()
         .timeout(timeout)
         .attemptTimeout(attemptTimeout)

@@ -30,11 +30,11 @@ import org.jspecify.annotations.Nullable;
  * Expands the stored history of a job into the events that clients see, one for each step of the
  * protocol.
  *
- * <p>A row for each bid would multiply the writes of a job. So the store keeps only the entries
- * that a restarted requester needs, and those carry the facts of the steps around them. For
- * example, one {@link JobEvent.Awarded} of a second attempt may become {@code OFFER_ANNOUNCED}, two
- * {@code BID_RECEIVED}, {@code FAILED_OVER} and {@code AWARDED}. An offer or a bid that several
- * attempts share is shown once.
+ * <p>Storing a row for each bid would multiply the number of writes per job. So the store keeps
+ * only the entries that a restarted requester needs, and those entries also carry the data of the
+ * adjacent steps. For example, one {@link JobEvent.Awarded} of a second attempt may become {@code
+ * OFFER_ANNOUNCED}, two {@code BID_RECEIVED}, {@code FAILED_OVER} and {@code AWARDED}. An offer or
+ * a bid that several attempts share is shown once.
  *
  * <p>The events of an entry depend only on that entry and those before it. So a longer history only
  * appends events, and a sequence number means the same event in every call and after a restart,
@@ -51,7 +51,7 @@ public final class JobTimeline {
   private JobEvent.@Nullable Awarded latestAward;
   private boolean isParent;
 
-  private record WorkerAnswer(PeerId worker, OfferAnswer said) {}
+  private record WorkerAnswer(PeerId worker, OfferAnswer reply) {}
 
   private JobTimeline(JobEvent.Submitted submission, PeerNames names) {
     this.submission = submission;
@@ -59,7 +59,7 @@ public final class JobTimeline {
   }
 
   /**
-   * The events of a job. If the job is over, the last one is {@code CONCLUDED}.
+   * Returns a job's events. If the job has finished, the last one is {@code CONCLUDED}.
    *
    * @param history the job's history, which begins with the submission; empty for an unknown job,
    *     which has no events
@@ -144,7 +144,7 @@ public final class JobTimeline {
         .put("reusedSlot", slot.reused());
   }
 
-  /** The answers of these workers, in the order in which they came. */
+  /** Returns the workers' replies to the offer, in arrival order. */
   private static List<WorkerAnswer> answers(List<ScoredBid> bids) {
     List<WorkerAnswer> answers = new ArrayList<>();
     for (ScoredBid bid : bids) {
@@ -152,20 +152,20 @@ public final class JobTimeline {
         answers.add(new WorkerAnswer(bid.worker(), bid.answer()));
       }
     }
-    answers.sort(Comparator.comparing(answer -> answer.said().at()));
+    answers.sort(Comparator.comparing(answer -> answer.reply().at()));
     return answers;
   }
 
   private void answer(WorkerAnswer answer) {
-    OfferAnswer said = answer.said();
+    OfferAnswer reply = answer.reply();
     Members event =
-        said.slots() > 0
-            ? add(EventKind.BID_RECEIVED, said.at()).put("slots", said.slots())
-            : add(EventKind.BID_REFUSED, said.at()).put("reason", RefusalReason.BUSY);
+        reply.slots() > 0
+            ? add(EventKind.BID_RECEIVED, reply.at()).put("slots", reply.slots())
+            : add(EventKind.BID_REFUSED, reply.at()).put("reason", RefusalReason.BUSY);
     event
         .peer("worker", answer.worker())
-        .put("offer", said.offer())
-        .put("earlier", said.at().isBefore(submission.at()));
+        .put("offer", reply.offer())
+        .put("earlier", reply.at().isBefore(submission.at()));
   }
 
   private void started(JobEvent.AttemptStarted start) {
@@ -178,13 +178,13 @@ public final class JobTimeline {
   }
 
   /**
-   * The requester sends the acknowledgement and the broadcast as soon as the outcome is durable,
-   * which is also when clients can read it. A batch has neither, because its children have their
-   * own.
+   * Adds the events that end a job. The acknowledgement and the broadcast are derived from the
+   * outcome, because the requester sends both as soon as the outcome is durable. A batch has
+   * neither event, because its children have their own.
    */
   private void concluded(Outcome outcome, Instant at) {
-    // A parent's list was acknowledged long ago, and the history does not say whether its outcome
-    // was broadcast.
+    // Skip these events for a parent: its list of children was acknowledged earlier, and the
+    // history does not record whether its outcome was broadcast.
     if (!isParent && !submission.spec().isBatch()) {
       if (outcome.hasResult() && outcome.receipt() != null) {
         add(EventKind.RESULT_ACKNOWLEDGED, at).attempt(outcome.receipt().attempt());

@@ -72,7 +72,7 @@ public record JobView(
     @Nullable CallbackStatus callbackStatus,
     boolean outcomeOnly) {
 
-  /** Names of all members but the options. */
+  /** The names of all JSON members except the job options. */
   static final Set<String> MEMBERS =
       Arrays.stream(JobView.class.getRecordComponents())
           .filter(member -> member.getType() != JobSubmission.class)
@@ -82,9 +82,9 @@ public record JobView(
   /**
    * The facts about a job that cannot be derived from its history.
    *
-   * @param waitsFor what the job waits for, or null if it does not wait
-   * @param refusals the refusals of the workers that do not take the job, or did not
-   * @param nextAttemptAt the end of a backoff
+   * @param waitsFor what the job is waiting for, or null if it is not waiting
+   * @param refusals the refusals of workers that have declined the job
+   * @param nextAttemptAt the time at which the current backoff ends
    */
   public record Circumstances(
       WaitText.@Nullable Wait waitsFor,
@@ -94,7 +94,7 @@ public record JobView(
       JobTrees.@Nullable Counts children,
       JobTrees.@Nullable Part part,
       @Nullable FailedPart failedPart) {
-    /** For a job that is no parent. */
+    /** Creates the circumstances of a job without children. */
     public Circumstances(
         WaitText.@Nullable Wait waitsFor,
         List<Refusal> refusals,
@@ -103,7 +103,10 @@ public record JobView(
       this(waitsFor, refusals, nextAttemptAt, retriedBy, null, null, null);
     }
 
-    /** Adds what the job's tree says about it. */
+    /**
+     * Returns a copy with the job's position in its parent, and the descendant that caused its
+     * failure.
+     */
     public Circumstances inTree(JobTrees.@Nullable Part own, @Nullable FailedPart failed) {
       return new Circumstances(waitsFor, refusals, nextAttemptAt, retriedBy, children, own, failed);
     }
@@ -186,7 +189,7 @@ public record JobView(
         false);
   }
 
-  /** The view of a job of which only the broadcast outcome is known. */
+  /** The view of a job that is known only from its broadcast outcome. */
   public static JobView of(LedgerEntry entry, PeerNames names) {
     Outcome outcome = entry.outcome();
     return new JobView(
@@ -224,8 +227,8 @@ public record JobView(
   }
 
   /**
-   * How long the job waited for its first award; null if it has none. It is clamped at zero, since
-   * the times may come from different clocks.
+   * How long the job waited for its first award; null if it has not been awarded. The result is
+   * clamped at zero, since the times may come from different clocks.
    */
   private static @Nullable Duration waited(Job job) {
     if (job.attempts().isEmpty()) {
@@ -336,10 +339,11 @@ public record JobView(
       int ended = children.succeeded() + children.failed();
       String message =
           children.total() == 0
-              ? "Making its children"
+              ? "Creating child jobs"
               : "%s of %s children have ended".formatted(ended, children.total())
                   + (children.failed() == 0 ? "" : ", and %s failed".formatted(children.failed()));
-      // Joining their results is one more step, so an unfinished parent is never at 100.
+      // Merging the results counts as one more step, so an unfinished parent never reports 100
+      // percent.
       return new ProgressView(
           100 * ended / (children.total() + 1),
           children.lastStep() == null ? message : "Waiting for its last step",
@@ -358,9 +362,9 @@ public record JobView(
   /**
    * Why a job has no result.
    *
-   * @param job the part whose failure has failed this tree; absent in lists, and for any other
-   *     failure
-   * @param stackTrace the stack trace of the failed part
+   * @param job the descendant whose failure caused this job to fail; absent in lists, and for any
+   *     other failure
+   * @param stackTrace the stack trace of that descendant
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record FailureView(

@@ -6,6 +6,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * A page of a list.
  *
- * @param nextCursor where the next page begins; null on the last one
+ * @param nextCursor the cursor for the next page; null on the last page
  */
 public record PageView<T>(List<T> items, @Nullable String nextCursor) {}

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Requirements on the worker. */
+/** The JSON form of a job's requirements on worker attributes. */
 public record RequirementsView(@Nullable List<Item> hard, @Nullable List<Item> soft)
     implements RequestRecord {
 
@@ -61,8 +61,8 @@ public record RequirementsView(@Nullable List<Item> hard, @Nullable List<Item> s
         if (Stream.of("attribute", "is", "value").noneMatch(errors::has)) {
           var _ = toRequirement();
         }
-      } catch (IllegalArgumentException unfit) {
-        errors.add("is invalid: " + unfit.getMessage());
+      } catch (IllegalArgumentException invalid) {
+        errors.add("is invalid: " + invalid.getMessage());
       }
     }
 

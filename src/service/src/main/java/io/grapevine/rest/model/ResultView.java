@@ -17,11 +17,11 @@ import org.jspecify.annotations.Nullable;
  * The result of a job. Its bytes are at {@code /api/v1/jobs/{id}/result}.
  *
  * @param mediaType the media type of the result; absent in lists
- * @param digest the digest of the result; absent in lists, which read only the receipt, whose
- *     digest is an HMAC
- * @param json the result as JSON, with a link for each file; absent in lists, if it is not JSON, if
- *     it is damaged, or if it is larger than {@link #MAX_JSON_SIZE}
- * @param files the first hundred files; absent in lists, and if it has none
+ * @param digest the digest of the result; absent in lists, which are built from the receipt alone,
+ *     and a receipt contains an HMAC instead of the digest
+ * @param json the result as JSON, with a link for each file; absent in lists, and if the result is
+ *     not JSON, is damaged, or is larger than {@link #MAX_JSON_SIZE}
+ * @param files the first hundred files; absent in lists, and if the result has no files
  * @param gone true if retention has deleted the result's body or one of these files, otherwise null
  */
 public record ResultView(
@@ -37,7 +37,9 @@ public record ResultView(
 
   private static final int MAX_FILES = 100;
 
-  /** Each link has more than 100 bytes, so more links than this cannot be inlined. */
+  /**
+   * The maximum number of file links in an inlined result, given that each is over 100 bytes long.
+   */
   private static final int MAX_LINKS = MAX_JSON_SIZE / 100;
 
   /** The full view, which inlines a small JSON result. */
@@ -79,7 +81,7 @@ public record ResultView(
     return json.size() <= MAX_JSON_SIZE ? RawJson.of(json.toByteArray()) : null;
   }
 
-  /** The view for lists, from the receipt, which does not load the result. */
+  /** Returns the view for lists. It is built from the receipt, so the result need not be loaded. */
   public static @Nullable ResultView summary(Job job) {
     Receipt receipt =
         job.isParent() || job.outcome() == null || !job.outcome().hasResult()

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A schedule, as JSON.
  *
- * @param stopped why it makes no jobs until someone acts
- * @param lastJob the id of the latest job that it has made
+ * @param stopped why the schedule has stopped and needs manual intervention; null if it has not
+ * @param lastJob the id of the latest job that the schedule has submitted
  */
 public record ScheduleView(
     String name,
@@ -37,16 +37,16 @@ public record ScheduleView(
   /**
    * The view of a schedule.
    *
-   * @param catalog the catalog that hides the secrets of the payload
+   * @param catalog the catalog that masks secrets in the payload
    */
   public static ScheduleView of(Schedule schedule, @Nullable String stopped, WorkCatalog catalog) {
-    Schedule.Definition sound = schedule.definition();
+    Schedule.Definition definition = schedule.definition();
     Schedule.Skips skips = schedule.skips();
     return new ScheduleView(
         schedule.id().name(),
-        sound == null ? null : sound.cron().expression(),
-        sound == null ? null : sound.cron().zone().getId(),
-        sound == null ? null : template(sound.job(), catalog),
+        definition == null ? null : definition.cron().expression(),
+        definition == null ? null : definition.cron().zone().getId(),
+        definition == null ? null : template(definition.job(), catalog),
         schedule.id().client(),
         schedule.isPaused(),
         stopped,

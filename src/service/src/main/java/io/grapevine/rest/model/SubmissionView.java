@@ -4,9 +4,9 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
 /**
- * A job as the answer to its submission.
+ * A job in the response to its submission.
  *
- * @param duplicate whether it existed already, with the same unique key or idempotency key
+ * @param duplicate whether a job with the same unique key or idempotency key already existed
  */
 public record SubmissionView<V>(
     @JsonUnwrapped V job, @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean duplicate) {}

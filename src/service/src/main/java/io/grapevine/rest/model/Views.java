@@ -10,12 +10,15 @@ public final class Views {
 
   private Views() {}
 
-  /** What a peer calls itself, if that is known. */
+  /** Returns the name that a peer has announced, or null if it is unknown. */
   static @Nullable String name(PeerNames names, @Nullable PeerId peer) {
     return peer == null ? null : names.find(peer).orElse(null);
   }
 
-  /** The name of a job's worker, which may be known only to the requester that has run the job. */
+  /**
+   * Returns a worker's name. Also looks in the store, since the worker may be known only to the
+   * requester that ran the job.
+   */
   static @Nullable String workerName(PeerNames names, @Nullable PeerId worker) {
     return worker == null ? null : names.lookUp(worker).orElse(null);
   }
@@ -31,7 +34,7 @@ public final class Views {
     return text;
   }
 
-  /** A peer, a time or the cursor of a page as text. */
+  /** Returns {@code value.toString()}, or null if the value is null. */
   public static @Nullable String text(@Nullable Object value) {
     return value == null ? null : value.toString();
   }

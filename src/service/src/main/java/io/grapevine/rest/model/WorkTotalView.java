@@ -4,7 +4,7 @@ import io.grapevine.coordination.directory.PeerNames;
 import io.grapevine.ledger.WorkTotal;
 import org.jspecify.annotations.Nullable;
 
-/** The sum of the work that one peer did or asked for. */
+/** The total work that one peer has performed or requested. */
 public record WorkTotalView(
     String peerId,
     @Nullable String name,

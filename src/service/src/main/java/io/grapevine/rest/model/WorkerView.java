@@ -39,9 +39,12 @@ public record WorkerView(
     }
   }
 
-  /** A type of which the worker gets only trial jobs. */
+  /** A work type for which the worker is quarantined, so that it gets only trial jobs. */
   public record Failing(String type, String lastJob, @Nullable String lastError) {
-    /** The error may quote a payload, so only a client that may read its job sees it. */
+    /**
+     * Creates the view. The error may quote a payload, so it is shown only to clients that may read
+     * the failed job.
+     */
     public static Failing of(Quarantine quarantine, boolean mayReadJob) {
       return new Failing(
           quarantine.type().name(),
@@ -52,23 +55,23 @@ public record WorkerView(
 
   public static WorkerView of(
       KnownPeer known, NetworkSnapshot network, PeerNames names, List<Failing> failing) {
-    Announcement said = known.announcement();
+    Announcement announcement = known.announcement();
     Map<String, String> obstacles = new TreeMap<>();
-    said.obstacles().forEach((type, reason) -> obstacles.put(type.name(), reason));
-    NetworkSnapshot.Reach reach = network.reach().get(said.peer());
+    announcement.obstacles().forEach((type, reason) -> obstacles.put(type.name(), reason));
+    NetworkSnapshot.Reach reach = network.reach().get(announcement.peer());
     return new WorkerView(
-        said.peer().toString(),
-        Views.name(names, said.peer()),
-        said.workTypes().stream().map(WorkType::name).toList(),
+        announcement.peer().toString(),
+        Views.name(names, announcement.peer()),
+        announcement.workTypes().stream().map(WorkType::name).toList(),
         obstacles,
         failing,
-        said.attributes().find(RunningCode.VERSION).orElse(null),
-        said.attributes().find(RunningCode.RELOAD_FAILURE).orElse(null),
-        said.attributes().values(),
-        said.load(),
+        announcement.attributes().find(RunningCode.VERSION).orElse(null),
+        announcement.attributes().find(RunningCode.RELOAD_FAILURE).orElse(null),
+        announcement.attributes().values(),
+        announcement.load(),
         known.lastSeen(),
-        said.version(),
-        said.capabilities(),
+        announcement.version(),
+        announcement.capabilities(),
         known.self(),
         reach == null ? null : Reach.of(reach, names));
   }

@@ -9,7 +9,7 @@ import org.springframework.http.MediaType;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
 
-/** What this requester has done in each minute of the last hour. */
+/** Reports this requester's job statistics for each minute of the last hour. */
 @RestController
 final class ActivityController {
   private final CoordinationService service;

@@ -40,7 +40,7 @@ import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
 
-/** The members of the private network. */
+/** Manages the members of a private network. */
 @RestController
 @RequestMapping(path = "/api/v1/network", produces = MediaType.APPLICATION_JSON_VALUE)
 final class MemberController {
@@ -79,13 +79,16 @@ final class MemberController {
     members.setTypes(peer, rights.types(), rights.mayReturnChildren());
   }
 
-  /** Full rights are never a default, so that nobody gives them away by mistake. */
+  /**
+   * Parses the requested rights. Full rights must be requested explicitly, so that they are never
+   * granted by accident.
+   */
   private static Rights rights(@Nullable RightsRequest request) {
     List<String> types = request == null || request.types() == null ? List.of() : request.types();
     if (request == null || types.isEmpty() != Objects.equals(request.member(), true)) {
       throw ProblemException.of(
           ProblemType.INVALID_REQUEST,
-          "Send either the types of a worker, as in {\"types\":[\"render\"]}, or {\"member\":true}"
+          "Send either a worker's work types, as in {\"types\":[\"render\"]}, or {\"member\":true}"
               + " for a machine that may read and run every job.");
     }
     try {
@@ -128,7 +131,8 @@ final class MemberController {
     Instant recently = Instant.now().minus(MAX_ABSENCE);
     return new Members(
         members.members().stream()
-            // Each replaced pod would otherwise stay for ever.
+            // Hide long-disconnected peers that joined without an invitation. Otherwise every
+            // replaced pod would stay listed forever.
             .filter(
                 peer ->
                     members.needsInvitation(peer)
@@ -163,8 +167,8 @@ final class MemberController {
   }
 
   /**
-   * The version of each peer. The Identify agent takes precedence, since it is readable even if the
-   * peer's announcements are incompatible.
+   * The version of each peer. The agent string from the libp2p Identify protocol takes precedence,
+   * since it is readable even if the peer's announcements are incompatible.
    */
   private Map<PeerId, String> versions() {
     Map<PeerId, String> versions = new HashMap<>();
@@ -179,7 +183,7 @@ final class MemberController {
     return versions;
   }
 
-  /** Empty if the pool has just been removed. */
+  /** Returns the view of a pool, or empty if the pool was removed concurrently. */
   private Optional<PoolView> pool(PeerId id) {
     String name = poolOf(id);
     List<String> types = typesOf(id);
@@ -208,12 +212,16 @@ final class MemberController {
     if (peer.equals(names.self())) {
       throw ProblemException.of(
           ProblemType.MEMBERS_FIXED,
-          "A peer cannot remove itself. Run leave on it, or send the request to an administrator.");
+          "A peer cannot remove itself. Run the leave command on it, or send the request to an"
+              + " administrator.");
     }
     members.remove(peer);
   }
 
-  /** A job never moves to another store, so this machine must finish its jobs before it leaves. */
+  /**
+   * Leaves the network. This is refused while this machine has unfinished jobs, because a job
+   * cannot move to another store.
+   */
   @PostMapping("/leave")
   @Requires(AccessLevel.ADMIN)
   @ResponseStatus(HttpStatus.NO_CONTENT)
@@ -221,7 +229,7 @@ final class MemberController {
     List<JobId> open = store.open();
     if (!open.isEmpty()) {
       throw new MembershipException(
-          "This machine has unfinished jobs: %s%s. Wait for them or cancel them, and leave again."
+          "This machine has unfinished jobs: %s%s. Wait for them or cancel them, then try again."
               .formatted(
                   open.stream()
                       .limit(JOBS_NAMED)
@@ -243,7 +251,7 @@ final class MemberController {
     if (!members.members().contains(peer) && !members.pools().contains(peer)) {
       throw ProblemException.of(
           ProblemType.NOT_FOUND,
-          "This peer knows no member " + peer + ". Take one from the list of members.");
+          "This peer does not know the member " + peer + ". Use an id from the list of members.");
     }
     return peer;
   }

@@ -29,7 +29,7 @@ import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
 
-/** The outcomes in the ledger of this peer, of the jobs of all requesters. */
+/** Serves this peer's ledger, which holds the job outcomes of all requesters. */
 @RestController
 final class OutcomeController {
   private final OutcomeLedger ledger;
@@ -99,14 +99,14 @@ final class OutcomeController {
     return all.stream()
         .filter(status -> status.name().equals(text))
         .findFirst()
-        .orElseThrow(() -> Parameters.wrong("status", "must be one of " + all));
+        .orElseThrow(() -> Parameters.invalidParameter("status", "must be one of " + all));
   }
 
   private static WorkRole role(@Nullable String text) {
     return switch (text) {
       case "worker" -> WorkRole.WORKER;
       case "requester" -> WorkRole.REQUESTER;
-      case null, default -> throw Parameters.wrong("by", "must be worker or requester");
+      case null, default -> throw Parameters.invalidParameter("by", "must be worker or requester");
     };
   }
 }

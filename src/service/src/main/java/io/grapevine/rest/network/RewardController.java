@@ -20,10 +20,13 @@ import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
 
-/** What each payee has earned with the jobs of this peer's store, by month. */
+/** Reports each payee's monthly rewards for the jobs in this peer's store. */
 @RestController
 final class RewardController {
-  /** Stands for the time before months were kept, where the store has an empty text. */
+  /**
+   * The API's name for totals that predate monthly accounting, which are stored with an empty
+   * month.
+   */
   private static final String EARLIER = "earlier";
 
   private static final String MONTH = "\\d{4}-(?:0[1-9]|1[0-2])";
@@ -31,7 +34,10 @@ final class RewardController {
   private final Queues queues;
   private final PeerNames names;
 
-  /** The name is the one that a machine has last given itself, and identifies no payee. */
+  /**
+   * One payee's rewards in one month. The name is only a machine's self-chosen display name; kind
+   * and id identify the payee.
+   */
   record RewardView(
       String month,
       Payee.Kind kind,
@@ -53,7 +59,10 @@ final class RewardController {
     return new Rewards(queues.rewards(storedMonth(month)).stream().map(this::view).toList());
   }
 
-  /** The whole file is made before it is sent, so that an outage cannot leave a payee out. */
+  /**
+   * Exports the rewards as CSV. The file is built in full before it is sent, so that a store
+   * failure cannot truncate it.
+   */
   @GetMapping(path = "/api/v1/rewards.csv", produces = "text/csv;charset=UTF-8")
   @Requires(AccessLevel.READ)
   ResponseEntity<String> export(@RequestParam @Nullable String month) {
@@ -75,8 +84,9 @@ final class RewardController {
   }
 
   /**
-   * Quotes a text (RFC 4180). An apostrophe keeps a spreadsheet from running it as a formula, also
-   * where that splits cells at semicolons.
+   * Quotes a CSV cell (RFC 4180). To prevent formula injection, an apostrophe is inserted before
+   * anything that looks like a formula, including after a semicolon, which some spreadsheets treat
+   * as a separator.
    */
   static String cell(String text) {
     return '"'
@@ -101,7 +111,8 @@ final class RewardController {
 
   private static @Nullable String storedMonth(@Nullable String month) {
     if (month != null && !month.matches(MONTH + "|" + EARLIER)) {
-      throw Parameters.wrong("month", "must be a month such as 2030-01, or earlier");
+      throw Parameters.invalidParameter(
+          "month", "must be a month such as 2030-01, or the word earlier");
     }
     return EARLIER.equals(month) ? "" : month;
   }

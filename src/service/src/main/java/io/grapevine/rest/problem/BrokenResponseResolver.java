@@ -11,8 +11,8 @@ import org.springframework.web.servlet.ModelAndView;
 import org.springframework.web.util.DisconnectedClientHelper;
 
 /**
- * Passes an error on to the container if part of the response was already sent. The container then
- * closes the connection, so that the client does not mistake the part for the whole.
+ * Propagates an exception to the servlet container if the response is already committed. The
+ * container then closes the connection, so that the client can tell that the response is truncated.
  */
 @Component
 @Order(Ordered.HIGHEST_PRECEDENCE)
@@ -30,7 +30,7 @@ final class BrokenResponseResolver implements HandlerExceptionResolver {
     return null;
   }
 
-  /** Has no stack of its own; the container logs that of the cause. */
+  /** A wrapper without a stack trace. The container logs the stack trace of the cause. */
   private static final class BrokenResponseException extends RuntimeException {
     BrokenResponseException(Exception cause) {
       super("a response ended early", cause, false, false);

@@ -51,20 +51,20 @@ import org.springframework.web.method.annotation.MethodArgumentTypeMismatchExcep
 import org.springframework.web.servlet.mvc.method.annotation.ResponseEntityExceptionHandler;
 import org.springframework.web.util.DisconnectedClientHelper;
 
-/** Turns every exception of a request into a problem. */
+/** Converts exceptions thrown during a request to RFC 9457 problem responses. */
 @RestControllerAdvice
 final class ProblemAdvice extends ResponseEntityExceptionHandler {
   private static final Logger log = LoggerFactory.getLogger(ProblemAdvice.class);
 
   private static final String CURSOR = "cursor";
 
-  /** What a client is told about a parameter of each type if its value does not parse. */
+  /** The error message for a parameter that cannot be parsed, by parameter type. */
   private static final Map<Class<?>, String> EXPECTED =
       Map.of(
           boolean.class,
           "must be true or false",
           JobId.class,
-          "must be a UUID from an earlier answer",
+          "must be a UUID from an earlier response",
           Digest.class,
           "must be a SHA-256 in 64 lower-case hexadecimal digits",
           WorkType.class,
@@ -89,7 +89,7 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
   void refused(Exception cause, HttpServletRequest request, HttpServletResponse response)
       throws IOException {
     if (cause instanceof DiskFullException) {
-      service.recordUploadWithoutRoom();
+      service.recordUploadRejectedForDiskSpace();
     }
     ProblemWriter.write(request, response, refusal(cause));
   }
@@ -114,7 +114,8 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
   @ExceptionHandler
   @Nullable ResponseEntity<Object> unexpected(Exception cause, ServletWebRequest request)
       throws IOException {
-    // A stream wraps the outage of a bucket, perhaps after a part of the body has been buffered.
+    // A stream may wrap a bucket outage in another exception, possibly after part of the body was
+    // buffered.
     if (NestedExceptionUtils.getRootCause(cause) instanceof StoreAccessException outage) {
       HttpServletResponse response = requireNonNull(request.getResponse());
       response.resetBuffer();
@@ -124,7 +125,8 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
     if (DisconnectedClientHelper.isClientDisconnectedException(cause)) {
       return null;
     }
-    // Tomcat, Spring Security and Spring refuse a parameter or a header only when it is read.
+    // Tomcat, Spring Security and Spring MVC validate parameters and headers lazily, so these
+    // client errors surface here.
     String type = request.getHeader(HttpHeaders.CONTENT_TYPE);
     int status =
         switch (cause) {
@@ -154,7 +156,7 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
       ProblemWriter.write(
           response, problemOf(cause, status.value(), exchange.getRequest().getRequestURI()));
     } catch (IOException gone) {
-      log.debug("the client left before its problem was sent", gone);
+      log.debug("the client disconnected before the error response was sent", gone);
     }
     return null;
   }
@@ -165,7 +167,7 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
       case HttpRequestMethodNotSupportedException method ->
           Problems.of(
               ProblemType.METHOD_NOT_ALLOWED,
-              "This path does not answer %s. It answers %s."
+              "This path does not support %s. It supports %s."
                   .formatted(method.getMethod(), method.getSupportedHttpMethods()));
       case HttpMediaTypeNotSupportedException type ->
           Problems.of(
@@ -174,7 +176,7 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
       case HttpMediaTypeNotAcceptableException type ->
           Problems.of(
               ProblemType.NOT_ACCEPTABLE,
-              "Accept %s, or leave the header out."
+              "Set the Accept header to %s, or omit it."
                   .formatted(named(type.getSupportedMediaTypes())));
       case HttpMessageNotReadableException _ ->
           Problems.of(ProblemType.MALFORMED_JSON, "The body is missing or could not be read.");
@@ -192,7 +194,10 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
     };
   }
 
-  /** A converter may throw a problem of its own, as that for peer ids does. */
+  /**
+   * Returns the problem for a failed conversion. Some converters, such as the one for peer ids,
+   * throw a problem of their own.
+   */
   private static ProblemDetail mismatch(MethodArgumentTypeMismatchException mismatch) {
     return mismatch.getMostSpecificCause() instanceof ProblemException own
             && !mismatch.getName().equals(CURSOR)
@@ -200,7 +205,10 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
         : wrong(mismatch.getParameter());
   }
 
-  /** Says what the parameter accepts, whether its value was missing, malformed or out of range. */
+  /**
+   * Returns a problem that states the parameter's valid values. It is the same for a missing,
+   * malformed or out-of-range value.
+   */
   private static ProblemDetail wrong(MethodParameter parameter) {
     String name = requireNonNull(parameter.getParameterName());
     if (name.equals(CURSOR)) {
@@ -236,13 +244,13 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
 
   private static ProblemDetail damaged(Exception cause, String path) {
     log.error(
-        "A request for {} has found damaged data ({}). Check the disk of the store.",
+        "A request for {} found damaged data ({}). Check the store's disk.",
         path,
         cause.getMessage());
     return Problems.of(
         ProblemType.DATA_DAMAGED,
-        "This data is damaged on the disk of this peer. Submit the job again; the log of the"
-            + " peer has the details.");
+        "This data is damaged on this peer's disk. Submit the job again. See the peer's log for"
+            + " details.");
   }
 
   private static String named(List<MediaType> types) {

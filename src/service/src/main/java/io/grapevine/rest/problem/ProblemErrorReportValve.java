@@ -9,8 +9,9 @@ import org.apache.juli.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers requests that Tomcat refuses before any servlet, such as those with illegal characters in
- * their target. Tomcat creates it by its name, so it is public and has no arguments.
+ * Writes problem responses for requests that Tomcat rejects before they reach a servlet, such as
+ * those with illegal characters in the URL. Tomcat instantiates this class by name, so it must be
+ * public and have a no-argument constructor.
  */
 public final class ProblemErrorReportValve extends ErrorReportValve {
   private static final Log log = LogFactory.getLog(ProblemErrorReportValve.class);
@@ -25,7 +26,7 @@ public final class ProblemErrorReportValve extends ErrorReportValve {
       ProblemWriter.write(response, status);
       response.finishResponse();
     } catch (IOException gone) {
-      log.debug("the client left before its error was sent", gone);
+      log.debug("the client disconnected before the error response was sent", gone);
     }
   }
 }

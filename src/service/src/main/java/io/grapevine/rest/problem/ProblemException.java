@@ -7,7 +7,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.ProblemDetail;
 
-/** Ends a call with a problem. It has no stack trace, since it is a response and not a defect. */
+/**
+ * Aborts a request with a problem response. It has no stack trace, since it does not indicate a
+ * bug.
+ */
 public final class ProblemException extends RuntimeException {
   private static final Duration RETRY_AFTER = Duration.ofSeconds(5);
 
@@ -29,7 +32,7 @@ public final class ProblemException extends RuntimeException {
     this.retryAfter = retryAfter;
   }
 
-  /** A problem that one sentence describes. */
+  /** Creates a problem with the given detail message. */
   public static ProblemException of(ProblemType type, String detail) {
     return new ProblemException(type, detail, List.of(), null);
   }
@@ -47,7 +50,7 @@ public final class ProblemException extends RuntimeException {
     return new ProblemException(type, detail, errors, null);
   }
 
-  /** A request with wrong parameters or headers, which the detail names. */
+  /** Creates a 400 problem whose detail lists the invalid parameters or headers. */
   public static ProblemException invalidRequest(List<ValidationError> errors) {
     String detail =
         errors.stream()
@@ -56,7 +59,7 @@ public final class ProblemException extends RuntimeException {
     return of(ProblemType.INVALID_REQUEST, detail, errors);
   }
 
-  /** A request with one wrong part, which the detail names. */
+  /** Creates a 400 problem for one invalid parameter or header. */
   public static ProblemException invalidRequest(ValidationError error) {
     return invalidRequest(List.of(error));
   }
@@ -76,9 +79,9 @@ public final class ProblemException extends RuntimeException {
   }
 
   /**
-   * Names the resource that causes the problem, in the header {@code Location}.
+   * Sets the {@code Location} header to the resource that caused the problem.
    *
-   * @param path the path below the context path
+   * @param path the resource's path, relative to the context path
    */
   public ProblemException at(String path) {
     location = path;
@@ -93,7 +96,7 @@ public final class ProblemException extends RuntimeException {
     return type;
   }
 
-  /** The text for the client. */
+  /** The human-readable detail message for the client. */
   public String detail() {
     return detail;
   }

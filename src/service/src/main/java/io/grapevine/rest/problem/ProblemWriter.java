@@ -20,9 +20,9 @@ public final class ProblemWriter {
   private ProblemWriter() {}
 
   /**
-   * Answers with a problem.
+   * Writes a problem response.
    *
-   * @throws IOException if the client is gone
+   * @throws IOException if the client has disconnected
    */
   public static void write(
       HttpServletRequest request, HttpServletResponse response, ProblemException cause)
@@ -40,7 +40,7 @@ public final class ProblemWriter {
     write(response, cause.problem());
   }
 
-  /** Answers an error of which only the status is known. */
+  /** Writes a generic problem response for an HTTP status. */
   public static void write(HttpServletResponse response, int status) throws IOException {
     write(response, Problems.ofStatus(status));
   }

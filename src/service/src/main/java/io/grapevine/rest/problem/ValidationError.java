@@ -4,7 +4,8 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An error in a request. Exactly one of the first three members says where.
+ * An error in a request. Exactly one of {@code pointer}, {@code parameter} and {@code header} is
+ * set, and gives its location.
  *
  * @param pointer the JSON Pointer (RFC 6901) into the body; empty for the body as a whole
  * @param parameter the name of a query or path parameter

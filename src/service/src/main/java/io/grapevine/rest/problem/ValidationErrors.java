@@ -21,9 +21,9 @@ public final class ValidationErrors {
   private ValidationErrors() {}
 
   /**
-   * The problem of a job.
+   * Returns the problem for an invalid job.
    *
-   * @param prefix the pointer to the value in which the errors are; empty for the whole job
+   * @param prefix the JSON pointer that the errors are relative to; empty for the root of the body
    */
   public static ProblemException invalidJob(String prefix, List<PayloadError> errors) {
     return invalid(ProblemType.INVALID_JOB, prefix, errors);
@@ -32,7 +32,7 @@ public final class ValidationErrors {
   /** Like {@link #invalidJob}, for any other body. */
   public static ProblemException invalid(
       ProblemType type, String prefix, List<PayloadError> errors) {
-    List<ValidationError> shown = shown(prefix, errors);
+    List<ValidationError> shown = forResponse(prefix, errors);
     String detail =
         shown.stream()
             .limit(3)
@@ -46,23 +46,23 @@ public final class ValidationErrors {
   }
 
   /**
-   * The problem of a batch.
+   * Returns the problem for a batch with invalid items.
    *
    * @param errors the errors, whose pointers begin with the index of an item
    */
   public static ProblemException invalidItems(List<PayloadError> errors) {
-    List<ValidationError> shown = shown("/items", errors);
+    List<ValidationError> shown = forResponse("/items", errors);
     Matcher index = INDEX.matcher(errors.getFirst().pointer());
     int item = index.lookingAt() ? Integer.parseInt(index.group(1)) + 1 : 1;
     return ProblemException.of(
         ProblemType.INVALID_BATCH,
-        "Item %s (line %s) is wrong: %s %s. Nothing was submitted."
+        "Item %s (line %s) is invalid: %s %s. Nothing was submitted."
             .formatted(item, item, shown.getFirst().pointer(), shown.getFirst().detail()),
         shown);
   }
 
-  /** The errors as a response lists them, with a prefix before each pointer. */
-  public static List<ValidationError> shown(String prefix, List<PayloadError> errors) {
+  /** Converts errors for a response: limits their number and length, and prefixes each pointer. */
+  public static List<ValidationError> forResponse(String prefix, List<PayloadError> errors) {
     return errors.stream()
         .limit(MAX_COUNT)
         .map(

@@ -1,10 +1,11 @@
 /**
- * Errors as RFC 9457 problems. {@link io.grapevine.rest.problem.ProblemType} is the closed list,
- * and {@link io.grapevine.rest.problem.ProblemException} ends a call with one of them.
+ * Error responses in the RFC 9457 problem format. {@link io.grapevine.rest.problem.ProblemType}
+ * lists all types, and {@link io.grapevine.rest.problem.ProblemException} aborts a request with one
+ * of them.
  *
- * <p>{@code ProblemAdvice} maps exceptions of Spring MVC, {@code ProblemErrorController} errors
- * that the servlet container dispatches, and {@link
- * io.grapevine.rest.problem.ProblemErrorReportValve} those before any servlet.
+ * <p>{@code ProblemAdvice} handles exceptions in Spring MVC, {@code ProblemErrorController} handles
+ * the servlet container's error dispatches, and {@link
+ * io.grapevine.rest.problem.ProblemErrorReportValve} handles requests that never reach a servlet.
  */
 @NullMarked
 package io.grapevine.rest.problem;

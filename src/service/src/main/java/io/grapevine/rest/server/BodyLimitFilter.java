@@ -24,10 +24,10 @@ import org.springframework.http.HttpHeaders;
 import org.springframework.web.filter.OncePerRequestFilter;
 
 /**
- * Refuses bodies over a limit: by their declared length before anything is read, and chunked ones
- * when they pass the limit. All bodies together have a budget, of which each client gets a share.
- * Compressed bodies can hide any size and are refused. The body of a job may have any size, since
- * only its beginning stays on the heap.
+ * Rejects oversized request bodies, either up front by their {@code Content-Length}, or, if they
+ * are chunked, once they exceed the limit. All bodies share a memory budget, of which each client
+ * gets a share. Compressed bodies are rejected, since their real size is unknown. Job submissions
+ * and file uploads have no size limit here, because they are spooled to disk.
  */
 final class BodyLimitFilter extends OncePerRequestFilter {
   private static final Pattern SPOOLED =
@@ -88,7 +88,9 @@ final class BodyLimitFilter extends OncePerRequestFilter {
         "The body has more than " + Bytes.MAX_ARRAY + " bytes. Send it in several parts.");
   }
 
-  /** A request whose body ends with a problem when it passes a limit. */
+  /**
+   * A request whose input stream throws once the body exceeds the size limit or the memory budget.
+   */
   private final class LimitedRequest extends HttpServletRequestWrapper implements AutoCloseable {
     private final boolean isSpooled;
 
@@ -111,7 +113,7 @@ final class BodyLimitFilter extends OncePerRequestFilter {
         throw tooLarge();
       }
       if (memory == null) {
-        memory = budget.open(Access.shareOf(this));
+        memory = budget.open(Access.accountOf(this));
       }
       memory.growTo(isSpooled ? Math.min(read, Bytes.MAX_PIECE) : read);
     }

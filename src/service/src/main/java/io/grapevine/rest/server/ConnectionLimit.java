@@ -4,12 +4,14 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.Environment;
 
 /**
- * How many connections a port holds at once. Tomcat's default of 8192 would need more than a
- * gigabyte of heap, so clients that retry against a slow peer could make it run out of memory.
- * Connections above the limit wait in the backlog of the socket.
+ * Computes the maximum number of concurrent connections per port. Tomcat's default of 8192 would
+ * need more than a gigabyte of heap, so clients that retry against a slow peer could make it run
+ * out of memory. Connections above the limit wait in the socket's backlog.
  */
 final class ConnectionLimit {
-  /** The heap that Tomcat's buffers take for one open request, as measured by a histogram. */
+  /**
+   * The size of Tomcat's buffers for one open request in bytes, as measured with a heap histogram.
+   */
   private static final int REQUEST_BYTES = 140 << 10;
 
   private static final int MIN_LIMIT = 64;

@@ -20,20 +20,20 @@ import org.springframework.http.HttpHeaders;
 import org.springframework.web.filter.OncePerRequestFilter;
 
 /**
- * Refuses requests that a web page of another site makes a browser send, with any method. Browsers
- * can reach a peer on loopback or in a private network, and strangers outside cannot.
+ * Rejects cross-site browser requests, whatever their method. Otherwise a malicious web page could
+ * use a visitor's browser to reach a peer on loopback or in a private network.
  *
- * <p>Two signs tell such a request, and a page can forge neither. {@code Host} is an unknown name,
- * which its owner pointed at this peer (DNS rebinding). Or {@code Sec-Fetch-Site} and {@code
- * Origin} name another site. Programs that are not browsers send an address or a known name, and
- * neither of the other two headers.
+ * <p>Such a request is recognized by headers that a page cannot forge. Either {@code Host} is an
+ * unknown name that an attacker has pointed at this peer (DNS rebinding), or {@code Sec-Fetch-Site}
+ * or {@code Origin} indicates another site. Other HTTP clients are not affected, because they send
+ * an IP address or a known name, and neither of the other two headers.
  */
 final class ForeignRequestFilter extends OncePerRequestFilter {
 
   private final Set<String> allowedHosts;
 
   /**
-   * @param allowedHosts further names of this peer, without ports
+   * @param allowedHosts additional host names of this peer, without ports
    */
   ForeignRequestFilter(Collection<String> allowedHosts) {
     this.allowedHosts =
@@ -59,20 +59,20 @@ final class ForeignRequestFilter extends OncePerRequestFilter {
     // Read the raw header, since forwarding headers can change the server name that Tomcat reports.
     String host = request.getHeader(HttpHeaders.HOST);
     if (host != null && !isKnown(nameIn(host))) {
-      return ("The request names the host %s, which this peer does not know as its own. Use the IP"
+      return ("The request is for the host %s, which is not a known name of this peer. Use the IP"
               + " address, or add the name to grapevine.rest.allowed-hosts.")
           .formatted(nameIn(host));
     }
     return isFromAnotherSite(request, host == null ? "" : host)
-        ? "The request comes from a page of another site. Copy the address into a new tab. If"
-            + " the page is this peer's own, behind a proxy, add the name of its host to"
+        ? "The request comes from a page of another site. Copy the address into a new tab. If the"
+            + " page is this peer's web UI behind a proxy, add the proxy's host name to"
             + " grapevine.rest.allowed-hosts."
         : null;
   }
 
   /**
-   * Whether this host name is trusted. LAN names such as nas.lan are not by default, since any
-   * device on that network can answer for them.
+   * Whether this host name is trusted. LAN names such as nas.lan are not trusted by default, since
+   * any device on that network can spoof them.
    */
   private boolean isKnown(String name) {
     return name.equals("localhost")
@@ -94,9 +94,10 @@ final class ForeignRequestFilter extends OncePerRequestFilter {
     String origin = request.getHeader(HttpHeaders.ORIGIN);
     return switch (request.getHeader("Sec-Fetch-Site")) {
       case "same-origin", "none" -> false;
-      // Another port of the same host is the same site, and may belong to another user.
+      // Treat same-site as foreign too: it includes other ports on the same host, which may belong
+      // to another user.
       case "cross-site", "same-site" -> !isLinkToPage(request);
-      // Old browsers send only Origin, as do all browsers to a remote host without TLS.
+      // Old browsers send only Origin. So do current ones if the host is remote and has no TLS.
       case null, default -> origin != null && !isOwn(origin, host);
     };
   }
@@ -127,7 +128,7 @@ final class ForeignRequestFilter extends OncePerRequestFilter {
     return authority.replaceFirst(":(80|443)$", "");
   }
 
-  /** The host without its port, in the form in which names are compared. */
+  /** Normalizes a host for comparison: lower case, without port or trailing dot. */
   private static String nameIn(String authority) {
     return authority.replaceFirst(":[0-9]*$", "").replaceFirst("\\.$", "").toLowerCase(Locale.ROOT);
   }
@@ -138,7 +139,7 @@ final class ForeignRequestFilter extends OncePerRequestFilter {
 
     private MachineNames() {}
 
-    /** The host name, its first label, and the name that the machine has in multicast DNS. */
+    /** Returns the host name, its first label, and the machine's mDNS name. */
     private static Set<String> find() {
       String name = nameIn(LocalHostName.find().orElse("localhost"));
       String label = name.split("\\.", 2)[0];

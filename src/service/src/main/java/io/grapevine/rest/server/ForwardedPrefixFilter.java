@@ -11,11 +11,11 @@ import java.util.regex.Pattern;
 import org.springframework.web.filter.OncePerRequestFilter;
 
 /**
- * Uses {@code X-Forwarded-Prefix}, the path at which a proxy shows this peer, as the context path,
- * so that links lead through the proxy.
+ * Uses {@code X-Forwarded-Prefix}, the path under which a proxy exposes this peer, as the context
+ * path, so that generated links work through the proxy.
  *
  * <p>Any client may send the header, since it changes only the links in that client's own response,
- * and they stay on the same host. For other headers of proxies see {@code
+ * and they stay on the same host. For other proxy headers, see {@code
  * server.forward-headers-strategy}.
  */
 final class ForwardedPrefixFilter extends OncePerRequestFilter {

@@ -14,9 +14,9 @@ import org.springframework.core.annotation.Order;
 import org.springframework.core.env.Environment;
 
 /**
- * Applies the checks of the service's port to {@code management.server.port}, if that is another
- * one. Actuator creates these beans in the context of that port, so the class has no annotation
- * that scanning would find.
+ * Applies the main port's protections to {@code management.server.port}, if that is a different
+ * port. Actuator creates these beans in the management context, so the class deliberately has no
+ * annotation that component scanning would pick up.
  */
 @ConditionalOnManagementPort(ManagementPortType.DIFFERENT)
 class ManagementPortConfiguration {

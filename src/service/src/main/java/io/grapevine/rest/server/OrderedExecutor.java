@@ -10,15 +10,15 @@ import java.util.concurrent.atomic.AtomicInteger;
 /**
  * Starts requests in arrival order, each only once the previous one is running on a carrier thread.
  *
- * <p>The virtual thread scheduler empties one of its queues before it looks at the next. If a whole
- * burst of requests were in one, all other virtual threads would wait for it: the messages of
- * workers, and earlier requests that had to wait for a lock.
+ * <p>The virtual thread scheduler drains one of its queues before it polls the next. If a burst of
+ * requests were all in one queue, they would delay every other virtual thread, including those that
+ * handle worker messages and earlier requests that had blocked on a lock.
  */
 final class OrderedExecutor implements Executor {
   private final Executor threads;
   private final Semaphore permit = new Semaphore(1);
 
-  /** Requests that have not begun; at most one for each connection. */
+  /** The number of requests that have not started yet; at most one per connection. */
   private final AtomicInteger waiting = new AtomicInteger();
 
   /** Starts the queued requests one by one, on a single thread that exits when idle. */
@@ -55,9 +55,9 @@ final class OrderedExecutor implements Executor {
             releasePermit();
             request.run();
           });
-    } catch (RuntimeException | OutOfMemoryError notBegun) {
+    } catch (RuntimeException | OutOfMemoryError notStarted) {
       releasePermit();
-      throw notBegun;
+      throw notStarted;
     }
   }
 

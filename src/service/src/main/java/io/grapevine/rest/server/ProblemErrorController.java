@@ -14,8 +14,8 @@ import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RestController;
 
 /**
- * Answers errors that the servlet container dispatches: those of filters, and of requests that
- * never reached a handler. Replaces Boot's controller and its HTML page.
+ * Handles the servlet container's error dispatches, for errors in filters and for requests that
+ * never reached a handler. Replaces Spring Boot's error controller and its HTML page.
  */
 @RestController
 final class ProblemErrorController implements ErrorController {

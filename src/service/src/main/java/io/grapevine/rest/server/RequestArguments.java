@@ -18,8 +18,8 @@ import org.springframework.format.FormatterRegistry;
 import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
 
 /**
- * Lets controllers take typed arguments: ids, work types, times and the client. {@code
- * ProblemAdvice} explains to the client why a value was refused.
+ * Registers converters and resolvers for typed controller arguments: ids, work types, times and the
+ * client. {@code ProblemAdvice} reports conversion errors to the client.
  */
 @Configuration(proxyBeanMethods = false)
 class RequestArguments implements WebMvcConfigurer {

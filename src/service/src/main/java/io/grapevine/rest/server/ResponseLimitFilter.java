@@ -43,7 +43,7 @@ final class ResponseLimitFilter extends OncePerRequestFilter {
     if (size == 0) {
       return;
     }
-    try (var _ = budget.open(Access.shareOf(request)).growTo(size)) {
+    try (var _ = budget.open(Access.accountOf(request)).growTo(size)) {
       response.setContentLength(size);
       answer.content.writeTo(response.getOutputStream());
     } catch (HeapBudget.NoMemoryException none) {
@@ -62,13 +62,18 @@ final class ResponseLimitFilter extends OncePerRequestFilter {
     }
   }
 
-  /** Whether the call has stored something, which its client would store again after an error. */
+  /**
+   * Whether the response reports that jobs were accepted. It must not be replaced with an error, or
+   * the client would submit the jobs again.
+   */
   private static boolean isAcceptance(HttpServletResponse response) {
     return response.getStatus() == HttpServletResponse.SC_ACCEPTED
         || (response.getStatus() < 300 && response.containsHeader(HttpHeaders.LOCATION));
   }
 
-  /** Keeps what a client needs to ask for the rest later. */
+  /**
+   * Strips a response down to the ids and statuses that the client needs to fetch the rest later.
+   */
   private static JsonNode shortened(JsonNode answer) {
     if (answer instanceof ObjectNode object) {
       object.retain("id", "type", "status", "items", "skipped", "nextCursor");
@@ -135,7 +140,7 @@ final class ResponseLimitFilter extends OncePerRequestFilter {
 
       @Override
       public void setWriteListener(WriteListener listener) {
-        throw new IllegalStateException("the thread of the request writes the answer");
+        throw new IllegalStateException("non-blocking writes are not supported");
       }
     }
   }

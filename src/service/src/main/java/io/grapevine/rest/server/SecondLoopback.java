@@ -21,9 +21,10 @@ import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 
 /**
- * Makes a peer that listens on {@code 127.0.0.1} listen on {@code ::1} too, and the other way
- * round. Clients try both for {@code localhost}, so another user of the machine who had the same
- * port on the other address would get their keys. With TLS that user lacks the certificate.
+ * Makes a peer that listens on {@code 127.0.0.1} also listen on {@code ::1}, and vice versa.
+ * Clients try both addresses for {@code localhost}, so another local user could steal their keys by
+ * binding the same port on the other address. This is not needed with TLS, because that user would
+ * not have the certificate.
  */
 final class SecondLoopback implements WebServerFactoryCustomizer<TomcatServletWebServerFactory> {
   private static final Logger LOG = LoggerFactory.getLogger(SecondLoopback.class);
@@ -41,7 +42,8 @@ final class SecondLoopback implements WebServerFactoryCustomizer<TomcatServletWe
    * Adds the second connector once the first is listening, since an ephemeral port is not known
    * earlier.
    *
-   * @throws PortInUseException if another program has the port that the settings name
+   * @throws PortInUseException if another program has bound the configured port on the other
+   *     address
    */
   @EventListener
   @Order(Ordered.HIGHEST_PRECEDENCE)
@@ -58,7 +60,7 @@ final class SecondLoopback implements WebServerFactoryCustomizer<TomcatServletWe
     if (!exists(other)) {
       return;
     }
-    Connector connector = like(first, other, server.getPort());
+    Connector connector = copyConnector(first, other, server.getPort());
     try {
       server.getTomcat().getService().addConnector(connector);
     } catch (IllegalArgumentException taken) {
@@ -67,7 +69,8 @@ final class SecondLoopback implements WebServerFactoryCustomizer<TomcatServletWe
         throw new PortInUseException(server.getPort(), taken);
       }
       LOG.warn(
-          "Another program has this peer's port on {}. Do not call it by the name localhost.",
+          "Another program is listening on this peer's port on {}. Connect to the peer by its IP"
+              + " address, not by the name localhost.",
           other.getHostAddress());
     }
   }
@@ -85,7 +88,7 @@ final class SecondLoopback implements WebServerFactoryCustomizer<TomcatServletWe
   }
 
   @SuppressWarnings("unchecked") // Spring Boot's own customizers accept any handler of HTTP.
-  private static Connector like(
+  private static Connector copyConnector(
       TomcatServletWebServerFactory first, InetAddress address, int port) {
     Connector connector = new Connector(UnderscoreHostProtocol.class.getName());
     connector.setThrowOnFailure(true);

@@ -42,9 +42,9 @@ import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
 @EnableConfigurationProperties(RestProperties.class)
 class ServerConfiguration {
   /**
-   * The Content Security Policy of the web UI at {@code /}, which displays untrusted data. The
-   * browser runs only the peer's own files, parses no HTML from strings, and shows the web UI in no
-   * frame.
+   * The Content Security Policy of the web UI at {@code /}, which displays untrusted data. It
+   * allows only scripts from this peer, and forbids parsing HTML from strings and embedding the UI
+   * in a frame.
    */
   private static final String POLICY =
       "default-src 'self'; img-src 'self' data:; media-src 'self' blob:; object-src 'none';"
@@ -52,7 +52,8 @@ class ServerConfiguration {
           + " require-trusted-types-for 'script'; trusted-types 'none'";
 
   /**
-   * Swagger UI holds a key and shows what workers have written. It does not support Trusted Types.
+   * The Content Security Policy of Swagger UI, which holds an API key and displays untrusted text
+   * from workers. Swagger UI does not support Trusted Types.
    */
   private static final String SWAGGER_UI_POLICY =
       "default-src 'self'; img-src 'self' data: blob:; media-src 'self' blob:; style-src 'self'"
@@ -101,8 +102,8 @@ class ServerConfiguration {
   }
 
   /**
-   * Ignores the charset in {@code Accept}, since JSON is always UTF-8. Spring would otherwise fail
-   * on another charset only after the job has been submitted.
+   * Ignores the charset in {@code Accept}, since JSON is always UTF-8. Otherwise Spring would
+   * reject a request for another charset, but only after the job had been submitted.
    */
   @Bean
   WebMvcConfigurer acceptedTypes() {
@@ -146,12 +147,13 @@ class ServerConfiguration {
   }
 
   /**
-   * Turns errors of the connector into problems, answers {@code Expect: 100-continue} only when the
-   * body is read, accepts host names with underscores, limits the connections, and begins requests
-   * in the order of their arrival.
+   * Configures Tomcat to report connector errors as problems, answer {@code Expect: 100-continue}
+   * only when the body is read, accept host names with underscores, limit the number of
+   * connections, and start requests in arrival order.
    */
   static void customize(TomcatServletWebServerFactory factory, Environment settings) {
-    // Spring Boot would serve ./public or ./static, whose scripts could steal the UI's credentials.
+    // By default Spring Boot serves ./public or ./static, and a script placed there could steal the
+    // UI's credentials.
     factory.setDocumentRoot(emptyDirectory());
     if (!settings.containsProperty("server.tomcat.basedir")) {
       factory.setBaseDirectory(emptyDirectory());
@@ -169,7 +171,8 @@ class ServerConfiguration {
   }
 
   private static void configure(Connector connector, int maxConnections) {
-    // No call takes a URL-encoded form, and curl declares any raw payload as one.
+    // Do not parse bodies as URL-encoded forms. No endpoint accepts one, and curl labels raw
+    // payloads with that type by default.
     connector.setParseBodyMethods("");
     connector.setProperty("maxConnections", Integer.toString(maxConnections));
     connector.setProperty("continueResponseTiming", "onRead");
@@ -214,8 +217,8 @@ class ServerConfiguration {
   }
 
   /**
-   * Adds ETags to the web UI's files. Their modification date cannot show a change, since it is the
-   * same in all builds.
+   * Adds ETags to the web UI's files. Their modification time is the same in all builds, so it
+   * cannot be used for cache validation.
    */
   @Bean
   FilterRegistrationBean<ShallowEtagHeaderFilter> pageTags() {

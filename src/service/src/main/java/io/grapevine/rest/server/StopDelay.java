@@ -18,13 +18,13 @@ import org.springframework.http.HttpHeaders;
 import org.springframework.security.web.util.OnCommittedResponseWrapper;
 
 /**
- * Moves clients to other peers before this one stops.
+ * Delays shutdown, so that clients can move to other peers first.
  *
- * <p>A load balancer needs some seconds to send new connections elsewhere, and it never moves a
- * keep-alive connection. So a stopping peer goes on serving for {@code grapevine.rest.stop-delay},
- * and from the beginning of the delay each response says {@code Connection: close}. Spring
- * publishes the event that begins the delay when readiness is off already, and before anything
- * stops.
+ * <p>A load balancer needs a few seconds to route new connections elsewhere, and it never moves a
+ * keep-alive connection. So a stopping peer keeps serving for {@code grapevine.rest.stop-delay},
+ * and adds {@code Connection: close} to every response from then on. The delay starts on {@code
+ * ContextClosedEvent}, which Spring publishes after the readiness probe has been switched off and
+ * before any bean stops.
  *
  * <p>A keep-alive connection that is idle for the whole delay stays open until its next response,
  * or until the web server stops.
@@ -46,19 +46,19 @@ final class StopDelay implements Filter, ApplicationListener<ContextClosedEvent>
     // The management port has a context of its own, whose events arrive here too.
     if (delay.isPositive() && event.getApplicationContext().equals(context)) {
       LOG.info(
-          "The peer serves for {} ms more, while its clients move to others", delay.toMillis());
+          "Delaying shutdown by {} ms, so that clients can move to other peers", delay.toMillis());
       stopping = true;
       try {
         Thread.sleep(delay);
-      } catch (InterruptedException hurried) {
+      } catch (InterruptedException interrupted) {
         Thread.currentThread().interrupt();
       }
     }
   }
 
   /**
-   * Adds {@code Connection: close} just before the response is committed, since the stop may begin
-   * while a request waits for its job.
+   * Adds {@code Connection: close} just before the response is committed, since shutdown may start
+   * while a request is waiting for its job.
    */
   @Override
   public void doFilter(ServletRequest request, ServletResponse response, FilterChain chain)

@@ -8,11 +8,12 @@ import org.apache.coyote.http11.Http11Processor;
 import org.apache.tomcat.util.buf.MessageBytes;
 
 /**
- * Tomcat's HTTP/1.1, which also accepts a {@code Host} with underscores, such as {@code
- * image_resizer}. Compose allows such names for services, and Tomcat has no setting for them. All
- * its other checks of the header still apply.
+ * A variant of Tomcat's HTTP/1.1 protocol that also accepts a {@code Host} with underscores, such
+ * as {@code image_resizer}. Docker Compose allows such service names, and Tomcat has no setting for
+ * them. Tomcat's other checks of the header still apply.
  *
- * <p>Spring Boot creates this class by its name, so it is public and has no arguments.
+ * <p>Spring Boot instantiates this class by name, so it must be public and have a no-argument
+ * constructor.
  */
 public final class UnderscoreHostProtocol extends Http11NioProtocol {
 

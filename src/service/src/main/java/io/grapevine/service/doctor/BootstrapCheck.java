@@ -8,7 +8,7 @@ import java.util.List;
 
 /**
  * Reports the bootstrap peers that are not connected. It replaces {@link NetworkCheck} on
- * jvm-libp2p, which does not tell why a dial failed.
+ * jvm-libp2p, which does not report why a dial failed.
  *
  * @param bootstrap the configured addresses, each with a peer id
  */
@@ -33,6 +33,7 @@ record BootstrapCheck(Swarm host, List<Multiaddr> bootstrap) implements Finding.
     return Finding.warning(
         "bootstrap",
         "The peer at %s is not connected.".formatted(address),
-        "Check that it runs, that it still has this address and id, and that its network is open.");
+        "Check that it is running, that it still has this address and id, and that its network is"
+            + " open.");
   }
 }

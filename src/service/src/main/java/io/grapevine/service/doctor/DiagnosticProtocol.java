@@ -18,7 +18,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Tells other peers what they cannot see themselves: this clock, and whether their port is open.
+ * Lets a peer ask another peer for its current time, and whether the asking peer's port is
+ * reachable from there.
  */
 public final class DiagnosticProtocol {
   private static final String PROTOCOL = "/grapevine/1/checkup";
@@ -28,9 +29,10 @@ public final class DiagnosticProtocol {
   private DiagnosticProtocol() {}
 
   /**
-   * Answers the peers of a host from now on.
+   * Registers the protocol handler on the host.
    *
-   * @param mayProbe false if strangers can connect, who could probe the ports of their neighbours
+   * @param mayProbe whether to probe the caller's port; false on an open network, where untrusted
+   *     peers could use this to scan ports
    */
   public static void serve(Host host, InstantSource clock, boolean mayProbe) {
     host.register(
@@ -49,7 +51,7 @@ public final class DiagnosticProtocol {
             }));
   }
 
-  /** Asks a peer, which is dialled if need be. */
+  /** Requests a checkup from a peer, dialling it if necessary. */
   static Checkup ask(Host host, PeerId peer) throws IOException {
     try (Stream stream = host.open(peer, List.of(PROTOCOL), LIMIT)) {
       stream.closeWrite();
@@ -58,7 +60,7 @@ public final class DiagnosticProtocol {
     }
   }
 
-  /** The other end of a connection that passes no relay. */
+  /** Returns the remote address of a direct (not relayed) connection to the peer. */
   static Optional<Multiaddr> observed(Host host, PeerId peer) {
     return host.connections().stream()
         .filter(one -> one.peer().equals(peer) && one.path() != ConnectionPath.RELAYED)
@@ -67,8 +69,9 @@ public final class DiagnosticProtocol {
   }
 
   /**
-   * Where a connected peer should accept connections: at the IP address that it has and announces.
-   * Empty behind a NAT, and behind a router with IPv6, which is closed as a NAT is.
+   * Returns the address at which a connected peer should be dialable: an announced TCP address with
+   * the same IP as its connection. Empty if the peer is behind a NAT, or behind an IPv6 router,
+   * which usually blocks inbound connections too.
    */
   static Optional<Multiaddr> port(Host host, PeerId peer) {
     return observed(host, peer)

@@ -25,7 +25,9 @@ import java.util.Objects;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** The doctor of this peer, and its answers to the doctors of other peers. */
+/**
+ * Configures this peer's diagnostic checks, and the protocol that serves the checks of other peers.
+ */
 @Configuration(proxyBeanMethods = false)
 public class DoctorConfiguration {
   @Bean
@@ -74,7 +76,7 @@ public class DoctorConfiguration {
                         it ->
                             Finding.error(
                                 "bucket",
-                                "Jobs with files wait, and uploads are refused.",
+                                "Jobs with files are on hold, and uploads are being refused.",
                                 it.detail()))
                     .toList(),
             new FilesCheck(peer.backend()::fileUsage),
@@ -84,7 +86,8 @@ public class DoctorConfiguration {
                 data,
                 service::offDuty,
                 () -> {
-                  // EndpointCheck probes the endpoints now; the worker's view may be seconds old.
+                  // Leave HTTP endpoints to EndpointCheck, which probes them afresh. The worker's
+                  // view of them may be seconds old.
                   Map<WorkType, String> obstacles = service.obstacles();
                   obstacles.keySet().removeIf(type -> http.endpoints().containsKey(type.name()));
                   return obstacles;

@@ -12,13 +12,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Asks the servers that do work for this peer. The system accepts connections for a program that
- * hangs, so only an answer shows that it lives. Any status will do.
+ * Probes the HTTP endpoints that implement this peer's work types. The OS accepts connections even
+ * for a hung process, so only a response, with any status, proves that a server is alive.
  */
 record EndpointCheck(List<Server> servers) implements Finding.Check {
   private static final int LIMIT_MILLIS = 5_000;
 
-  /** A server, and what it serves. */
+  /** A server to probe, and the subject under which its findings are reported. */
   record Server(String subject, URI url) {}
 
   @Override
@@ -27,7 +27,7 @@ record EndpointCheck(List<Server> servers) implements Finding.Check {
   }
 
   private static Optional<Finding> ask(Server server) {
-    // The path may hold a key.
+    // Probe the root, because the path may contain an API key.
     URI root = server.url().resolve("/");
     boolean isConnected = false;
     try {
@@ -48,14 +48,15 @@ record EndpointCheck(List<Server> servers) implements Finding.Check {
         return Optional.of(
             Finding.warning(
                 server.subject(),
-                "The server at %s accepts connections and does not answer.".formatted(root),
-                "It hangs: restart it, unless it answers one request at a time and is busy."));
+                "The server at %s accepts connections but does not answer.".formatted(root),
+                "It may be hung, so restart it, unless it handles one request at a time and is"
+                    + " busy."));
       }
       if (!isConnected) {
         return Optional.of(
             Finding.error(
                 server.subject(),
-                "The server at %s is not reached: %s.".formatted(root, failed.getMessage()),
+                "The server at %s is unreachable: %s.".formatted(root, failed.getMessage()),
                 "Start it, or correct its URL in the settings."));
       }
     }

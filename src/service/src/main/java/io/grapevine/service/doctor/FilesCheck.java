@@ -7,11 +7,11 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Warns before results are deleted for their size, and of a backup that keeps files from being
- * deleted.
+ * Warns when stored results approach their size limit, and when a backup marker prevents files from
+ * being deleted.
  */
 record FilesCheck(Supplier<FileUsage> files) implements Finding.Check {
-  /** The alert GrapevineResultsNearLimit has the same threshold. */
+  /** The GrapevineResultsNearLimit alert uses the same threshold. */
   private static final double NEARLY_FULL = 0.8;
 
   @Override
@@ -19,8 +19,8 @@ record FilesCheck(Supplier<FileUsage> files) implements Finding.Check {
     FileUsage usage = files.get();
     List<Finding> found = new ArrayList<>();
     String advice =
-        "Fetch and release or delete finished jobs, free some space, or raise"
-            + " grapevine.storage.max-results-size.";
+        "Fetch the results of finished jobs, then release or delete those jobs. Alternatively, free"
+            + " some space, or raise grapevine.storage.max-results-size.";
     if (usage.resultBytes() > NEARLY_FULL * usage.maxResultBytes()) {
       found.add(
           Finding.warning(
@@ -33,7 +33,7 @@ record FilesCheck(Supplier<FileUsage> files) implements Finding.Check {
       found.add(
           Finding.note(
               "files",
-              "Since its start, this peer has deleted %s files of results or dead jobs for lack of room. Its log names the jobs."
+              "Since startup, this peer has deleted %s files of results or dead jobs to free disk space. Its log lists the affected jobs."
                   .formatted(usage.lost()),
               advice));
     }
@@ -44,7 +44,8 @@ record FilesCheck(Supplier<FileUsage> files) implements Finding.Check {
                 found.add(
                     Finding.warning(
                         "backup",
-                        "Unused files are not deleted while %s marks a backup.".formatted(mark),
+                        "Unused files are not deleted while the backup marker %s exists."
+                            .formatted(mark),
                         "If no backup is running, delete that file.")));
     return found;
   }

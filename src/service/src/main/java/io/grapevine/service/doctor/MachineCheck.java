@@ -16,9 +16,9 @@ import java.util.function.Supplier;
 /**
  * Checks the store, the disk and the work types of this peer.
  *
- * @param data the existing directory in which the peer keeps its files
- * @param offDuty why the settings of the machine allow no work at the moment
- * @param obstacles work types that cannot be done at the moment, and why
+ * @param data the peer's data directory, which must exist
+ * @param offDuty the reason why the machine's settings currently allow no work, if any
+ * @param obstacles the work types that are currently unavailable, each with the reason
  */
 record MachineCheck(
     Supplier<JobStore.Health> store,
@@ -26,10 +26,16 @@ record MachineCheck(
     Supplier<Optional<String>> offDuty,
     Supplier<Map<WorkType, String>> obstacles)
     implements Finding.Check {
-  /** Jobs and results fill less within hours. */
+  /**
+   * Free disk space below which a warning is reported. Jobs and results can fill this much within
+   * hours.
+   */
   static final long MIN_FREE_BYTES = 1L << 30;
 
-  /** One large job needs more. */
+  /**
+   * Free disk space below which the disk is reported as full. Even a single large job needs more
+   * than this.
+   */
   private static final long FULL_BYTES = 16L << 20;
 
   @Override
@@ -48,7 +54,7 @@ record MachineCheck(
                 found.add(
                     Finding.note(
                         "off duty",
-                        "This worker accepts no jobs now: %s.".formatted(why),
+                        "This worker is not accepting jobs: %s.".formatted(why),
                         "To change that, use grapevine pause --off, or set grapevine.worker.hours"
                             + " or grapevine.worker.only-when-idle.")));
     obstacles
@@ -58,8 +64,8 @@ record MachineCheck(
                 found.add(
                     Finding.error(
                         "work type " + type.name(),
-                        "This worker accepts no %s jobs: %s.".formatted(type.name(), why),
-                        "If it should accept them now, remove that cause.")));
+                        "This worker is not accepting %s jobs: %s.".formatted(type.name(), why),
+                        "If this is unexpected, fix the cause.")));
     return found;
   }
 

@@ -36,39 +36,44 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Checks how this peer and the others reach each other, their clocks and their names. A machine
- * that is off is no fault, so silence alone never leads to a warning.
+ * Checks connectivity between this peer and the others, and compares their clocks, versions and
+ * names. A machine that is switched off is not a fault, so a missing response alone never causes a
+ * warning.
  *
- * @param heard the peers that have announced themselves recently, so that they are on
- * @param bootstrap the configured addresses of others
+ * @param announcedPeers the peers that have announced themselves recently, and are therefore online
+ * @param bootstrap the configured bootstrap addresses
  */
 record NetworkCheck(
     Host host,
     Membership membership,
     PeerNames names,
-    Supplier<List<PeerId>> heard,
+    Supplier<List<PeerId>> announcedPeers,
     List<Multiaddr> bootstrap,
     FailedJoin join,
     InstantSource clock)
     implements Finding.Check {
-  /** Most peers that are asked. */
+  /** Maximum number of peers queried per check. */
   private static final int MAX_PEERS = 16;
 
-  /** A larger difference of two clocks confuses people who compare times. */
+  /**
+   * Maximum clock skew that is not reported. A larger skew makes timestamps from different machines
+   * hard to compare.
+   */
   private static final long CLOCK_TOLERANCE_SECONDS = 10;
 
   private static final Duration DIAL_LIMIT = Duration.ofSeconds(3);
-  private static final Set<Reason> STRANGER =
+  private static final Set<Reason> WRONG_PEER_REASONS =
       Set.of(Reason.FOREIGN_NETWORK, Reason.IDENTITY_MISMATCH, Reason.UPGRADE_FAILED);
 
   /**
-   * @param ahead the number of seconds by which the clock of the peer is surely ahead of this one
+   * @param ahead a lower bound on how many seconds the peer's clock is ahead of the local clock,
+   *     allowing for the round trip; negative if it is behind
    */
-  private record PeerCheckup(PeerId peer, Checkup said, long ahead) {}
+  private record PeerCheckup(PeerId peer, Checkup checkup, long ahead) {}
 
   @Override
   public List<Finding> examine() {
-    // The dials may connect this peer, or tell it that it was removed.
+    // Dial first, because a dial may establish a connection or reveal that this peer was removed.
     List<Finding> missed = dialMissing();
     List<Finding> found = new ArrayList<>();
     if (membership.isRemoved() || others().findAny().isEmpty()) {
@@ -79,15 +84,15 @@ record NetworkCheck(
           Finding.error(
               "network",
               "This machine was removed from its network.",
-              "To bring it back, run grapevine invite with its types or --member on an"
-                  + " administrator, and grapevine serve --join here."));
+              "To rejoin, run grapevine invite on an administrator, with this machine's work types"
+                  + " or --member, and grapevine serve --join here."));
       return found;
     }
     found.addAll(missed);
     if (!host.connectedPeers().isEmpty()) {
-      found.addAll(askAll());
+      found.addAll(checkOnlinePeers());
     }
-    found.addAll(namesakes());
+    found.addAll(duplicateNames());
     found.addAll(versions());
     found.add(summary());
     return found;
@@ -97,27 +102,27 @@ record NetworkCheck(
     return membership.members().stream().filter(peer -> !peer.equals(host.peerId()));
   }
 
-  private Set<PeerId> on() {
-    Set<PeerId> on = new LinkedHashSet<>(host.connectedPeers());
-    on.addAll(heard.get());
-    on.removeIf(peer -> peer.equals(host.peerId()) || !membership.isMember(peer));
-    return on;
+  private Set<PeerId> online() {
+    Set<PeerId> online = new LinkedHashSet<>(host.connectedPeers());
+    online.addAll(announcedPeers.get());
+    online.removeIf(peer -> peer.equals(host.peerId()) || !membership.isMember(peer));
+    return online;
   }
 
   private Finding summary() {
     int count = host.connectedPeers().size();
     if (count > 0) {
-      return Finding.ok("network", "This peer is connected with %s.".formatted(peers(count)));
+      return Finding.ok("network", "This peer is connected to %s.".formatted(peers(count)));
     }
     if (others().findAny().isPresent()) {
       return new Finding(
           Severity.NOTE,
           "network",
-          "No other member is connected. That is normal if all are off.",
+          "No other member is connected. That is normal if they are all switched off.",
           null);
     }
 
-    return Finding.ok("network", "This is the only machine of its network.");
+    return Finding.ok("network", "This is the only machine in its network.");
   }
 
   private static String peers(int count) {
@@ -132,12 +137,15 @@ record NetworkCheck(
         .findFirst();
   }
 
-  // The members that are missing
+  // Members that are not connected
 
-  /** The configured addresses only matter while this peer is alone. */
+  /**
+   * Dials the members that are not online. Bootstrap addresses are dialled only if this peer has no
+   * connections.
+   */
   private List<Finding> dialMissing() {
     boolean isAlone = host.connectedPeers().isEmpty();
-    Set<PeerId> present = isAlone ? Set.of() : on();
+    Set<PeerId> present = isAlone ? Set.of() : online();
     Map<Optional<PeerId>, List<Multiaddr>> known =
         Stream.concat(
                 isAlone ? bootstrap.stream() : Stream.empty(), membership.addresses().stream())
@@ -164,7 +172,9 @@ record NetworkCheck(
       String lead = "Something else answers at the address of " + name + ": ";
       String advice = adviceOnNewAddress(peer);
       return failures.stream()
-          .filter(one -> one instanceof DialException dial && STRANGER.contains(dial.reason()))
+          .filter(
+              one ->
+                  one instanceof DialException dial && WRONG_PEER_REASONS.contains(dial.reason()))
           .findFirst()
           .map(one -> Finding.warning(subject, lead + one.getMessage() + ".", advice));
     }
@@ -199,14 +209,14 @@ record NetworkCheck(
   }
 
   /**
-   * An invitation carries the current addresses of its maker. Both machines name the same
-   * administrator for it, so that neither sends the user back to the other.
+   * Explains what to do if the peer's address has changed. A new invitation carries the inviter's
+   * current addresses. Both machines pick the same inviter, so that their advice is consistent.
    */
   private String adviceOnNewAddress(Optional<PeerId> peer) {
     List<PeerId> administrators = membership.administrators();
     if (peer.filter(membership::needsInvitation).isEmpty()) {
-      return "If it has a new address, correct grapevine.network.bootstrap. Both need the same"
-          + " network key.";
+      return "If it has a new address, correct grapevine.network.bootstrap. Both peers need the"
+          + " same network key.";
     }
     List<PeerId> both = List.of(host.peerId(), peer.get());
     PeerId inviter =
@@ -215,7 +225,7 @@ record NetworkCheck(
             .findFirst()
             .orElse(administrators.getFirst());
     List<String> joining = both.stream().filter(not(inviter::equals)).map(names::label).toList();
-    return "If it has a new address, run grapevine invite with its types or --member on %s, and grapevine serve --join on %s."
+    return "If it has a new address, run grapevine invite with work types or --member on %s, and grapevine serve --join on %s."
         .formatted(names.label(inviter), String.join(" and ", joining));
   }
 
@@ -230,14 +240,14 @@ record NetworkCheck(
     }
   }
 
-  // The members that are on
+  // Members that are online
 
-  private List<Finding> askAll() {
-    List<PeerId> on = new ArrayList<>(on());
-    Collections.shuffle(on);
+  private List<Finding> checkOnlinePeers() {
+    List<PeerId> online = new ArrayList<>(online());
+    Collections.shuffle(online);
     List<Finding> found = Collections.synchronizedList(new ArrayList<>());
     List<PeerCheckup> answers =
-        Probes.found(on.stream().limit(MAX_PEERS).toList(), peer -> ask(peer, found));
+        Probes.found(online.stream().limit(MAX_PEERS).toList(), peer -> ask(peer, found));
     ownPort(answers).ifPresent(found::add);
     announced().ifPresent(found::add);
     found.addAll(clocks(answers));
@@ -247,21 +257,22 @@ record NetworkCheck(
   private Optional<PeerCheckup> ask(PeerId peer, List<Finding> found) {
     try {
       long before = clock.millis();
-      Checkup said = DiagnosticProtocol.ask(host, peer);
-      long inTime = Math.clamp(said.getTime(), before, Math.max(before, clock.millis()));
-      way(peer).ifPresent(found::add);
-      return Optional.of(new PeerCheckup(peer, said, said.getTime() / 1000 - inTime / 1000));
+      Checkup checkup = DiagnosticProtocol.ask(host, peer);
+      long inTime = Math.clamp(checkup.getTime(), before, Math.max(before, clock.millis()));
+      checkPath(peer).ifPresent(found::add);
+      return Optional.of(new PeerCheckup(peer, checkup, checkup.getTime() / 1000 - inTime / 1000));
     } catch (IOException failed) {
-      // A connected peer is of another version, or was switched off a moment ago.
+      // Report nothing for a peer that is still connected: it is running another version, or has
+      // just been switched off.
       if (!host.isConnected(peer)) {
         diagnose(peer)
-            .filter(why -> why.cause() != Cause.STOPPED && on().contains(peer))
+            .filter(why -> why.cause() != Cause.STOPPED && online().contains(peer))
             .map(
                 why ->
                     about(
                         peer,
                         Severity.WARNING,
-                        "Other members hear it, but no job from here reaches it.",
+                        "Other members can reach it, but jobs from this machine cannot.",
                         why))
             .ifPresent(found::add);
       }
@@ -269,8 +280,8 @@ record NetworkCheck(
     }
   }
 
-  /** What is in the way to a peer that is connected all the same. */
-  private Optional<Finding> way(PeerId peer) {
+  /** Reports a connected peer that is reachable only through a relay, or whose port is blocked. */
+  private Optional<Finding> checkPath(PeerId peer) {
     if (DiagnosticProtocol.observed(host, peer).isEmpty()) {
       String effect = "Jobs pass through another member, which is slower.";
       return diagnose(peer).map(why -> about(peer, Severity.NOTE, effect, why));
@@ -287,7 +298,7 @@ record NetworkCheck(
     return new Diagnosis(Cause.FIREWALL, message, Diagnosis.firewall(names.label(peer), port));
   }
 
-  /** Why a peer that is on cannot be dialled at the addresses that it states. */
+  /** Diagnoses why an online peer cannot be dialled at its announced addresses. */
   private Optional<Diagnosis> diagnose(PeerId peer) {
     List<Multiaddr> stated =
         AddressScope.of(host.addresses()).admitted(host.peerStore().addresses(peer));
@@ -305,19 +316,22 @@ record NetworkCheck(
   }
 
   private Optional<Finding> ownPort(List<PeerCheckup> answers) {
-    List<PeerCheckup> tried = answers.stream().filter(one -> one.said().hasOpen()).toList();
-    if (tried.isEmpty() || tried.stream().anyMatch(one -> one.said().getOpen())) {
+    List<PeerCheckup> tried = answers.stream().filter(one -> one.checkup().hasOpen()).toList();
+    if (tried.isEmpty() || tried.stream().anyMatch(one -> one.checkup().getOpen())) {
       return Optional.empty();
     }
     return Optional.of(
         Finding.warning(
             "port",
-            "%s cannot dial this machine, so only connections that begin here work."
+            "%s cannot dial this machine, so only outbound connections work."
                 .formatted(names.label(tried.getFirst().peer())),
             Diagnosis.firewall("this machine", host.addresses().getFirst())));
   }
 
-  /** Others see a NAT at another address than the public one that this peer announces. */
+  /**
+   * Warns if other peers observe a NAT address that differs from the public address that this peer
+   * announces.
+   */
   private Optional<Finding> announced() {
     Reachability self = host.reachability().get(host.peerId());
     if (self == null || self.kind() == Reachability.Kind.DIRECT) {
@@ -328,12 +342,15 @@ record NetworkCheck(
     return publicIpv4().map(ip -> Finding.warning("address", lead + ip + ".", advice));
   }
 
-  /** If all others disagree with this clock, it is the wrong one. */
+  /**
+   * Reports clock skew. If every other peer disagrees with the local clock, the local clock is
+   * reported as wrong.
+   */
   private List<Finding> clocks(List<PeerCheckup> answers) {
     List<PeerCheckup> wrong =
         answers.stream().filter(one -> Math.abs(one.ahead()) > CLOCK_TOLERANCE_SECONDS).toList();
     if (wrong.isEmpty()) {
-      String message = "The clock agrees with %s.".formatted(peers(answers.size()));
+      String message = "This machine's clock is in sync with %s.".formatted(peers(answers.size()));
       return answers.isEmpty() ? List.of() : List.of(Finding.ok("clock", message));
     }
     if (wrong.size() < answers.size()) {
@@ -370,23 +387,26 @@ record NetworkCheck(
     return found;
   }
 
-  /** Without a list of members, the former identity of a machine cannot be removed. */
-  private List<Finding> namesakes() {
-    Set<PeerId> on = on();
-    on.add(host.peerId());
+  /**
+   * Reports machines that share a name. Offline machines count only if they were invited, because
+   * the operator cannot remove the stale identity of a machine that joined without an invitation.
+   */
+  private List<Finding> duplicateNames() {
+    Set<PeerId> online = online();
+    online.add(host.peerId());
     Map<Optional<String>, List<PeerId>> byName =
         membership.members().stream()
-            .filter(it -> on.contains(it) || membership.needsInvitation(it))
+            .filter(it -> online.contains(it) || membership.needsInvitation(it))
             .collect(groupingBy(names::find));
     List<Finding> found = new ArrayList<>();
-    for (List<PeerId> bearers : byName.values()) {
-      if (bearers.size() > 1 && names.find(bearers.getFirst()).isPresent()) {
+    for (List<PeerId> sameName : byName.values()) {
+      if (sameName.size() > 1 && names.find(sameName.getFirst()).isPresent()) {
         String advice = "Start one of them with another grapevine.name.";
-        for (PeerId off : bearers.stream().filter(not(on::contains)).limit(1).toList()) {
-          advice += " If one is a former installation: grapevine remove " + off;
+        for (PeerId off : sameName.stream().filter(not(online::contains)).limit(1).toList()) {
+          advice += " If one is an old installation, run: grapevine remove " + off;
         }
-        String name = names.find(bearers.getFirst()).orElseThrow();
-        String message = "%s machines have the name %s.".formatted(bearers.size(), name);
+        String name = names.find(sameName.getFirst()).orElseThrow();
+        String message = "%s machines have the name %s.".formatted(sameName.size(), name);
         found.add(Finding.warning("machine names", message, advice));
       }
     }

@@ -6,8 +6,8 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Runs all checks of a peer, anew for each call. Calls that arrive during an examination share the
- * next one, so that many calls do not multiply the dials.
+ * Runs all checks of a peer, without caching. Calls that arrive during a run share the next run, so
+ * that concurrent calls do not multiply the dials.
  */
 final class PeerDoctor implements Finding.Doctor {
   private final List<Finding.Check> checks;
@@ -28,7 +28,7 @@ final class PeerDoctor implements Finding.Doctor {
       if (asked - latestBegan >= 0) {
         latestBegan = System.nanoTime();
         latest =
-            Probes.atOnce(checks, Finding.Check::examine).stream()
+            Probes.inParallel(checks, Finding.Check::examine).stream()
                 .flatMap(List::stream)
                 .sorted(Comparator.comparing(Finding::severity).thenComparing(Finding::subject))
                 .toList();

@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Names the machines that are in quarantine. Their errors are left out, since those may quote
+ * Reports the workers that are in quarantine. Their errors are omitted, because they may quote
  * payloads.
  */
 record QuarantineCheck(CoordinationService service, PeerNames names) implements Finding.Check {
@@ -23,10 +23,10 @@ record QuarantineCheck(CoordinationService service, PeerNames names) implements 
             it ->
                 Finding.warning(
                     "work type " + it.type(),
-                    "%s is in quarantine, because it keeps failing jobs that another machine has done well. It gets only a rare trial job."
+                    "%s is in quarantine, because it keeps failing jobs that succeed on another machine. It gets only occasional trial jobs."
                         .formatted(names.label(it.worker())),
-                    "See its last error with grapevine workers, and repair it. One successful trial"
-                        + " ends the quarantine."))
+                    "See its last error with grapevine workers, and fix the cause. One successful"
+                        + " trial ends the quarantine."))
         .toList();
   }
 }

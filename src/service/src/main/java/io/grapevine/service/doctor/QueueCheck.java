@@ -8,9 +8,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Finds the work types whose jobs wait although no machine offers them. */
+/** Finds work types that have waiting jobs but are not offered by any machine. */
 record QueueCheck(StoredQueue queue, CoordinationService service) implements Finding.Check {
-  /** Clients can make up any number of types. */
+  /**
+   * Maximum number of work types reported, because clients can submit any number of unknown types.
+   */
   private static final int MAX_NAMED = 20;
 
   @Override
@@ -24,7 +26,7 @@ record QueueCheck(StoredQueue queue, CoordinationService service) implements Fin
                 new Finding(
                     Finding.Severity.WARNING,
                     "work type " + type,
-                    "Its jobs wait, and no machine offers it.",
+                    "Jobs of this type are waiting, but no machine offers it.",
                     "Start a worker for it. If the name is misspelt, cancel its jobs.",
                     type.name()))
         .toList();

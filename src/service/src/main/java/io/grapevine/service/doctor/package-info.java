@@ -1,4 +1,4 @@
-/** Finds out why a peer does not do what its operator expects, and says what to change. */
+/** Diagnoses common problems with a peer, and suggests how to fix them. */
 @NullMarked
 package io.grapevine.service.doctor;
 

@@ -8,8 +8,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 /**
  * Settings of callbacks.
  *
- * @param allowedNetworks networks, such as 10.0.0.0/8, or ports, such as 127.0.0.1/32:9000, to
- *     which callbacks may be sent although they are private or belong to this machine
+ * @param allowedNetworks private or local networks, such as 10.0.0.0/8, or single ports, such as
+ *     127.0.0.1/32:9000, to which callbacks may be sent
  */
 @ConfigurationProperties("grapevine.callbacks")
 public record CallbackProperties(@DefaultValue List<AllowedTarget> allowedNetworks) {}

@@ -9,26 +9,27 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * Work types that HTTP endpoints do, in any language.
+ * Work types that are implemented by HTTP endpoints, in any language.
  *
  * @param endpoints the URL of each work type, such as {@code grapevine.http.endpoints.word-count};
- *     or below that {@code url}, {@code headers}, {@code description}, {@code payload-schema},
- *     {@code enforce-schema}, {@code example} and {@code concurrency}
+ *     or the nested settings {@code url}, {@code headers}, {@code description}, {@code
+ *     payload-schema}, {@code enforce-schema}, {@code example} and {@code concurrency}
  */
 @ConfigurationProperties("grapevine.http")
 public record HttpProperties(@DefaultValue Map<String, Endpoint> endpoints) {
 
-  /** Checks the names, which become work types. */
+  /** Validates the endpoint names, which are used as work type names. */
   public HttpProperties {
     Map<String, Endpoint> all = new HashMap<>(endpoints);
-    // An environment variable that overrides a setting of word-count shows up as wordcount, too.
+    // Environment variables cannot contain hyphens, so overriding a setting of "word-count" with
+    // one also creates a spurious entry "wordcount". Drop that entry.
     for (String name : endpoints.keySet()) {
       if (name.contains("-")) {
         all.remove(name.replace("-", ""));
       }
       if (!WorkType.isValid(name)) {
         throw new IllegalArgumentException(
-            "grapevine.http.endpoints holds the name '%s'; a work type is 1 to 64 lower-case letters, digits, dots and hyphens"
+            "grapevine.http.endpoints has the invalid name '%s'; a work type is 1 to 64 lower-case letters, digits, dots and hyphens"
                 .formatted(name));
       }
     }
@@ -38,14 +39,15 @@ public record HttpProperties(@DefaultValue Map<String, Endpoint> endpoints) {
   /**
    * One endpoint.
    *
-   * @param url where payloads are posted to
-   * @param headers sent with each request, such as API keys; never shown
-   * @param description for people, shown with the work type
-   * @param payloadSchema JSON Schema of the payload, as text; every JSON fits without it
+   * @param url URL to which payloads are posted
+   * @param headers headers sent with each request, such as API keys; never displayed
+   * @param description human-readable description of the work type
+   * @param payloadSchema JSON Schema of the payload, as a string; if unset, any JSON is accepted
    * @param enforceSchema false if the endpoint checks payloads itself, so that the schema only
    *     describes them
-   * @param example payload that fits the schema, as JSON text
-   * @param concurrency jobs at once; without it, the worker finds the best number
+   * @param example example payload that matches the schema, as a JSON string
+   * @param concurrency maximum number of concurrent jobs; if unset, the worker tunes it
+   *     automatically
    */
   public record Endpoint(
       @Nullable String url,
@@ -63,12 +65,15 @@ public record HttpProperties(@DefaultValue Map<String, Endpoint> endpoints) {
       headers = Map.copyOf(named);
     }
 
-    /** An endpoint of which only the URL is set. Spring finds this method by its name. */
+    /**
+     * Creates an endpoint from a URL alone. Spring's conversion service finds this factory method
+     * by its name.
+     */
     public static Endpoint of(String url) {
       return new Endpoint(url, Map.of(), null, null, true, null, 0);
     }
 
-    /** Without the headers and the URL, which may hold keys. */
+    /** Omits the header values and the URL, which may contain API keys. */
     @Override
     public String toString() {
       return "an HTTP endpoint with the headers " + headers.keySet();

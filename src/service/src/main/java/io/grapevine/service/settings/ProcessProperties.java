@@ -17,8 +17,8 @@ public record ProcessProperties(@DefaultValue Map<String, Command> commands) {
   /**
    * One command.
    *
-   * @param arguments the program and its arguments, in which {input} and {output} stand for files
-   * @param concurrency jobs at once
+   * @param arguments the program and its arguments; {input} and {output} are replaced by file paths
+   * @param concurrency maximum number of concurrent jobs
    */
   public record Command(
       @DefaultValue List<String> arguments, @Bounds(min = 1) @DefaultValue("1") int concurrency) {}

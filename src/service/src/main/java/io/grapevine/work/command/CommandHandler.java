@@ -52,31 +52,31 @@ import org.springframework.http.MediaTypeFactory;
  * {@code {output}.mp4}, is part of the file's name and gives the result its media type.
  *
  * <p>{@code $GRAPEVINE_FILES} is the attempt's {@link Workspace}. If the payload is JSON with
- * files, it has their paths, all within that folder. There is no shell, and of all that a submitter
- * sends, only a short suffix of letters and digits can become part of an argument.
+ * files, the JSON contains their paths, all within that folder. No shell is involved, and the only
+ * submitter input that can reach an argument is a short alphanumeric file suffix.
  *
  * <p>The program runs in a new, empty folder within the workspace, so that two jobs never see each
  * other's scratch files. Relative paths of the program and of its files are therefore made absolute
- * once, and {@code $GRAPEVINE_START_DIR} names the directory in which the worker was started.
+ * once, and {@code $GRAPEVINE_START_DIR} holds the directory in which the worker was started.
  */
 public final class CommandHandler implements ReadinessReporter {
-  /** After a command could not be started, the worker takes no such job for this time. */
+  /** How long the worker declines jobs of this type after the command has failed to start. */
   private static final Duration FAULT_DELAY = Duration.ofSeconds(5);
 
   private static final String NO_PROGRAM =
       "the command cannot be started: its program was not found";
 
   /**
-   * The time between SIGTERM and SIGKILL, which must be shorter than the grace of an interrupted
-   * handler.
+   * The time between SIGTERM and SIGKILL. It must be shorter than the grace period of an
+   * interrupted handler.
    */
   private static final Duration STOP_GRACE = Duration.ofSeconds(4);
 
   private static final Duration LAST_OUTPUT_WAIT = Duration.ofSeconds(1);
 
   /**
-   * With these programs of util-linux, Ctrl+C reaches only the peer, and a command dies if the peer
-   * is killed.
+   * Command prefix from util-linux, if available. It ensures that Ctrl+C reaches only the peer, and
+   * that the command is killed if the peer dies.
    */
   private static final List<String> DETACHED =
       isProgram("setsid") && isProgram("setpriv")
@@ -84,7 +84,8 @@ public final class CommandHandler implements ReadinessReporter {
           : List.of();
 
   /**
-   * A line that names an error. Indented ones are left out, because they are frames or source code.
+   * Matches an output line that reports an error. Indented lines are excluded, because they are
+   * stack frames or source code.
    */
   private static final Pattern ERROR =
       Pattern.compile(
@@ -92,7 +93,7 @@ public final class CommandHandler implements ReadinessReporter {
 
   private static final Pattern PLACEHOLDER = Pattern.compile("\\{(input|output)}");
 
-  /** The suffix of a submitted file, as far as it may become part of an argument. */
+  /** Matches a file suffix that is safe to include in a command argument. */
   private static final Pattern SUFFIX = Pattern.compile("(?<=.)\\.[A-Za-z0-9]{1,10}\\z");
 
   private static final Logger LOG = LoggerFactory.getLogger(CommandHandler.class);
@@ -102,7 +103,8 @@ public final class CommandHandler implements ReadinessReporter {
   private final List<String> arguments;
 
   /**
-   * The arguments that were relative paths of files. All jobs share these, so none may change them.
+   * Files that the arguments refer to by relative path. All jobs share them, so a job must not
+   * modify them.
    */
   private final List<File> sharedFiles;
 
@@ -115,12 +117,15 @@ public final class CommandHandler implements ReadinessReporter {
   /**
    * The files of one attempt.
    *
-   * @param input the file with the payload, which is alone in its folder
+   * @param input the payload file, which is the only file in its folder
    * @param working the empty folder in which the program starts
    */
   private record Layout(Path input, Digest inputDigest, Path working) {}
 
-  /** Why the command could not be started, and when to try again, by {@link System#nanoTime}. */
+  /**
+   * The reason why the command failed to start, and the {@link System#nanoTime} at which to try
+   * again.
+   */
   private record Fault(String reason, long until) {}
 
   /**
@@ -145,7 +150,7 @@ public final class CommandHandler implements ReadinessReporter {
             .filter(i -> !arguments.get(i).equals(this.arguments.get(i)))
             .mapToObj(i -> new File(this.arguments.get(i)))
             .toList();
-    // The other arguments may hold secrets.
+    // Do not log the other arguments, which may contain secrets.
     LOG.info("The command of {} runs {} with the files {}", type, program.get(), sharedFiles);
   }
 
@@ -184,7 +189,7 @@ public final class CommandHandler implements ReadinessReporter {
     return type;
   }
 
-  /** The arguments are left out, since they may have secrets. */
+  /** Omits the arguments, which may contain secrets. */
   @Override
   public String description() {
     return "Runs %s on the payload.".formatted(new File(arguments.getFirst()).getName());
@@ -217,7 +222,9 @@ public final class CommandHandler implements ReadinessReporter {
         : Readiness.READY;
   }
 
-  /** Looks for the missing program on another thread, because {@link #readiness} must not wait. */
+  /**
+   * Searches for the missing program on another thread, because {@link #readiness} must not block.
+   */
   private void searchProgram() {
     if (isSearching.compareAndSet(false, true)) {
       Thread.startVirtualThread(
@@ -275,25 +282,29 @@ public final class CommandHandler implements ReadinessReporter {
       return new WorkResult(result(output, job));
     } catch (IOException failed) {
       throw WorkFailedException.retryable(
-              "The worker cannot keep the command's result: " + failed.getMessage())
+              "The worker cannot store the command's result: " + failed.getMessage())
           .causedBy(failed);
     }
   }
 
-  /** Such a file may be the output of a local trial, or a script that someone has just edited. */
+  /**
+   * Fails if a shared file was modified during the job. It may be an output file left by a manual
+   * test run, or a script that was just edited.
+   */
   private void requireUnchangedSharedFiles(List<Long> modified) {
     for (int i = 0; i < sharedFiles.size(); i++) {
       if (sharedFiles.get(i).lastModified() != modified.get(i)) {
         throw WorkFailedException.retryable(
-            "%s has changed during the job, and all jobs share it. If the command writes this file, delete it and restart the worker."
+            "%s changed during the job, but it is shared by all jobs. If the command writes this file, delete it and restart the worker."
                 .formatted(sharedFiles.get(i)));
       }
     }
   }
 
   /**
-   * A playlist would otherwise succeed without its segments. Once {@code {output}} is written, a
-   * file that is named after the input, such as its index, is no result.
+   * Fails if the command wrote extra files next to its result. Otherwise a job could, for example,
+   * return a playlist without its segments. If {@code {output}} was written, files named after the
+   * input, such as an index, are ignored.
    */
   private void requireNoFurtherOutputs(Path input, Path output) throws IOException {
     boolean hasResult = suffixOf("output").isPresent() && output.toFile().length() > 0;
@@ -307,11 +318,11 @@ public final class CommandHandler implements ReadinessReporter {
         if (name.startsWith(outputName + ".") && !Files.exists(output)) {
           String suffix = name.substring(outputName.length());
           throw WorkFailedException.permanent(
-              "The program has added the suffix %1$s to {output}. Write: sh -c '%2$s && mv result%1$s \"$1\"' {input} {output}%1$s"
+              "The program added the suffix %1$s to {output}, so the result was not found. Write: sh -c '%2$s && mv result%1$s \"$1\"' {input} {output}%1$s"
                   .formatted(suffix, asShellLine("\"$0\"", "result")));
         }
         throw WorkFailedException.permanent(
-            "The command has left %s beside its result, but only stdout or {output} is returned. Move the file that you need to {output}, or pack several into {output}.tar."
+            "The command left %s next to its result, but only stdout or {output} is returned. Move the file that you need to {output}, or pack several into {output}.tar."
                 .formatted(name));
       }
     }
@@ -323,12 +334,12 @@ public final class CommandHandler implements ReadinessReporter {
     }
     if (!Files.isRegularFile(layout.input())) {
       throw WorkFailedException.permanent(
-          "The command has removed {input}, but only its stdout is returned. Let it write to stdout, or move its result: sh -c '%s && mv FILE \"$1\"' {input} {output}.SUFFIX"
+          "The command deleted {input}, so it probably wrote its result to another file. Only stdout is returned. Make the command write to stdout, or move its result: sh -c '%s && mv FILE \"$1\"' {input} {output}.SUFFIX"
               .formatted(asShellLine("\"$0\"", "")));
     }
     if (!job.workspace().read(layout.input()).digest().equals(layout.inputDigest())) {
       throw WorkFailedException.permanent(
-          "The command has changed {input}, but only its stdout is returned. Let it change a copy: sh -c 'cp \"$0\" \"$1\" && %s' {input} {output}%s"
+          "The command modified {input} in place, but only stdout is returned, so the changes would be lost. Run the command on a copy: sh -c 'cp \"$0\" \"$1\" && %s' {input} {output}%s"
               .formatted(
                   asShellLine("\"$1\"", ""), suffixOfName(layout.input().toFile().getName())));
     }
@@ -340,15 +351,16 @@ public final class CommandHandler implements ReadinessReporter {
       List<Path> left = files.limit(3).map(working::relativize).sorted().toList();
       if (!left.isEmpty()) {
         throw WorkFailedException.permanent(
-            "The command has left %s, but only stdout is returned. To return a file, write: sh -c '%s && mv FILE \"$1\"' {input} {output}.SUFFIX"
+            "The command left %s in its working directory, but only stdout is returned. To return a file, write: sh -c '%s && mv FILE \"$1\"' {input} {output}.SUFFIX"
                 .formatted(left, asShellLine("\"$0\"", "")));
       }
     }
   }
 
   /**
-   * The command as part of a shell script, for advice in an error. Its other arguments are shown as
-   * "...", because they may hold secrets and the submitter sees the error.
+   * Formats the command for a shell snippet in an error message. Arguments other than the
+   * placeholders are shown as "...", because they may contain secrets and the submitter sees the
+   * error.
    */
   private String asShellLine(String input, String output) {
     List<String> words = new ArrayList<>(List.of(arguments.getFirst()));
@@ -368,8 +380,8 @@ public final class CommandHandler implements ReadinessReporter {
   }
 
   /**
-   * The result is named after the payload's first file, so holiday.png may become holiday.jpg. JSON
-   * stays a value without a name, so that a last step can read it.
+   * Reads the result and names it after the payload's first file, so holiday.png may become
+   * holiday.jpg. A JSON result stays an unnamed value, so that a parent's last step can read it.
    */
   private Content result(Path output, WorkContext job) throws IOException {
     String mediaType =
@@ -377,7 +389,7 @@ public final class CommandHandler implements ReadinessReporter {
             .map(MediaType::toString)
             .orElse(Content.BINARY);
     Blob read = job.workspace().read(output);
-    // A small body is always on the heap, since it is stored in the row of its job.
+    // Copy a small result to the heap, since it is stored inline in its job's database row.
     Blob blob =
         read.bytes().isLarge() ? read : new Blob(Bytes.wrap(read.bytes().array()), read.digest());
     return job.payload().files().stream()
@@ -389,7 +401,10 @@ public final class CommandHandler implements ReadinessReporter {
         .orElseGet(() -> Content.of(mediaType, blob));
   }
 
-  /** A result without a suffix must not seem to have one, as access.log for access.log.1 would. */
+  /**
+   * Derives the result's file name. If the output has no suffix, the input's suffix is dropped
+   * unless that would expose a misleading one: access.log.1 does not become access.log.
+   */
   private String resultName(String inputName) {
     String stem = SUFFIX.matcher(inputName).replaceFirst("");
     String suffix = suffixOf("output").orElse("");
@@ -444,8 +459,9 @@ public final class CommandHandler implements ReadinessReporter {
   }
 
   /**
-   * This costs the job no attempt. A payload that does not fit or is damaged says nothing about
-   * other jobs.
+   * Defers the job without using up an attempt. Also marks the command as temporarily unavailable,
+   * unless the cause is specific to this job, such as a payload that is too large for the disk or
+   * corrupt.
    */
   private WorkFailedException notStarted(IOException cause, WorkContext job) {
     String reason = "the command cannot be started: " + cause.getMessage();
@@ -457,7 +473,8 @@ public final class CommandHandler implements ReadinessReporter {
   }
 
   /**
-   * The name that replaces {@code {input}}. It has the file's suffix, unless the command names one.
+   * Returns the file name that replaces {@code {input}}. It keeps the submitted file's suffix,
+   * unless the command specifies one.
    */
   private String inputName(Content payload) {
     boolean namesSuffix = !suffixOf("input").orElse("").isEmpty();
@@ -465,8 +482,8 @@ public final class CommandHandler implements ReadinessReporter {
   }
 
   /**
-   * The suffix after a placeholder, which may be "". It is absent if no argument has that
-   * placeholder.
+   * Returns the suffix that follows the placeholder in the arguments, which may be "". Returns an
+   * empty {@code Optional} if no argument contains the placeholder.
    */
   private Optional<String> suffixOf(String placeholder) {
     return Pattern.compile("\\{" + placeholder + "}((\\.\\w+)*)")
@@ -503,7 +520,7 @@ public final class CommandHandler implements ReadinessReporter {
               .name("grapevine-command-log")
               .start(() -> copy(log, job, lastOutput));
       int exitCode = process.waitFor();
-      // A child that the command has left behind may keep the pipe open.
+      // Limit the wait, because an orphaned child process may keep the pipe open.
       var _ = reader.join(LAST_OUTPUT_WAIT);
       if (exitCode != 0) {
         throw failure(exitCode, Objects.requireNonNull(lastOutput.get()).strip());
@@ -516,8 +533,8 @@ public final class CommandHandler implements ReadinessReporter {
   }
 
   /**
-   * Many programs end with a hint or their version, so the last line that names an error is
-   * preferred.
+   * Creates the failure for a non-zero exit code. It quotes the last line that looks like an error,
+   * because the final line of output is often just a usage hint or a version.
    */
   private static WorkFailedException failure(int exitCode, String output) {
     List<String> lines = output.lines().toList();

@@ -1,4 +1,4 @@
-/** Work types that run a program which the owner of the worker has named. */
+/** Work types that run a program configured by the worker's operator. */
 @NullMarked
 package io.grapevine.work.command;
 

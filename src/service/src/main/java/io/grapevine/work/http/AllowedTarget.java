@@ -5,8 +5,8 @@ import io.grapevine.libp2p.resources.NetworkRange;
 import java.net.InetAddress;
 
 /**
- * A range of addresses that a worker may fetch from although they are not public, or one port of
- * them, such as {@code 127.0.0.0/8} or {@code 127.0.0.1/32:8080}.
+ * A non-public address range that a worker may connect to, optionally restricted to one port, such
+ * as {@code 127.0.0.0/8} or {@code 127.0.0.1/32:8080}.
  *
  * @param port the allowed port, or 0 for any
  */
@@ -14,9 +14,9 @@ public record AllowedTarget(NetworkRange network, int port) {
   private static final int MAX_PORT = 65_535;
 
   /**
-   * Reads the notation above.
+   * Parses a CIDR range with an optional port, such as {@code 127.0.0.1/32:8080}.
    *
-   * @throws IllegalArgumentException with a sentence if the text has another form
+   * @throws IllegalArgumentException with a user-facing message if the text is malformed
    */
   public static AllowedTarget parse(String text) {
     String target = text.strip();
@@ -34,7 +34,7 @@ public record AllowedTarget(NetworkRange network, int port) {
     } catch (MalformedException malformed) {
       problem = malformed.getMessage();
     } catch (NumberFormatException notAPort) {
-      // The default problem text already covers this case.
+      // The default error message already covers this case.
     }
     throw new IllegalArgumentException(
         "an address range looks like 127.0.0.0/8, fd00::/8 or 127.0.0.1/32:8080, not like %s: %s"

@@ -2,9 +2,9 @@ package io.grapevine.work.http;
 
 import java.io.IOException;
 
-/** A body is longer than its limit. */
+/** Thrown when a response body exceeds the size limit. */
 final class BodyTooLargeException extends IOException {
   BodyTooLargeException(int maxSize) {
-    super("the answer is larger than " + maxSize + " bytes");
+    super("the response is larger than " + maxSize + " bytes");
   }
 }

@@ -35,9 +35,9 @@ import org.apache.hc.core5.io.Closer;
 import org.apache.hc.core5.util.Timeout;
 
 /**
- * An HTTP/1.1 client that does exactly one request per connection: no redirects, retries, cookies,
- * cache, proxy or decompression. The time limit covers the whole exchange and not each read. It
- * resolves no names: the caller passes the addresses to dial.
+ * An HTTP/1.1 client that sends exactly one request per connection: no redirects, retries, cookies,
+ * cache, proxy or decompression. The timeout covers the entire exchange rather than each read. It
+ * does not resolve host names; the caller passes the addresses to dial.
  */
 public final class BoundedHttpClient implements AutoCloseable {
   private static final int MAX_HEADER_LINE_LENGTH = 16 << 10;
@@ -47,10 +47,10 @@ public final class BoundedHttpClient implements AutoCloseable {
   private volatile boolean isClosed;
 
   /**
-   * @param tls the TLS context with the trust and protocols of https targets; host names are always
-   *     checked
-   * @param connectTimeout the timeout of one TCP connection, and again of one TLS handshake
-   * @param maxConnections the maximum number of concurrent exchanges; further ones wait
+   * @param tls the TLS context for https targets; host names are always verified
+   * @param connectTimeout the timeout of the TCP connect, which also applies separately to the TLS
+   *     handshake
+   * @param maxConnections the maximum number of concurrent exchanges; additional exchanges wait
    */
   public BoundedHttpClient(SSLContext tls, Duration connectTimeout, int maxConnections) {
     client =
@@ -74,7 +74,7 @@ public final class BoundedHttpClient implements AutoCloseable {
         .setTlsSocketStrategy(new DefaultClientTlsStrategy(tls))
         .setMaxConnTotal(maxConnections)
         .setMaxConnPerRoute(maxConnections)
-        // By default, the library would end an exchange after three minutes of silence.
+        // Disable the library's default read timeout of three minutes.
         .setDefaultSocketConfig(SocketConfig.custom().setSoTimeout(Timeout.DISABLED).build())
         .setDefaultConnectionConfig(
             ConnectionConfig.custom()
@@ -97,15 +97,15 @@ public final class BoundedHttpClient implements AutoCloseable {
   }
 
   /**
-   * Sends the request to the first address that takes a connection, and reads the response. The
-   * connection is closed without reading on when the reader returns.
+   * Sends the request to the first address that accepts a connection, and reads the response. When
+   * {@code reader} returns, the connection is closed without draining the body.
    *
-   * @param addresses the addresses of the host of the URL; at least one
+   * @param addresses the addresses of the URL's host; at least one
    * @param request the request for the URL
    * @param limit the timeout of the whole exchange, from connecting to the last byte that is read
-   * @throws ExchangeTimeoutException if it takes longer
-   * @throws IOException if no address takes a connection, the exchange fails, or what the reader
-   *     throws
+   * @throws ExchangeTimeoutException if the timeout expires
+   * @throws IOException if no address accepts a connection, the exchange fails, or {@code reader}
+   *     throws it
    * @throws InterruptedException if the thread was interrupted; the connection is closed
    */
   public <T> T exchange(
@@ -115,11 +115,11 @@ public final class BoundedHttpClient implements AutoCloseable {
       Duration limit,
       HttpClientResponseHandler<T> reader)
       throws IOException, InterruptedException {
-    // Without this, the server would wait for another request and log a reset (RFC 9112, section
-    // 9.6).
+    // Without this header, the server would wait for another request and then log a connection
+    // reset (RFC 9112, section 9.6).
     request.setHeader("Connection", "close");
     FutureTask<T> exchange = new FutureTask<>(() -> send(url, addresses, request, reader));
-    // Reading from a socket can be interrupted on virtual threads only.
+    // Use a virtual thread, because a socket read on a platform thread cannot be interrupted.
     Thread.ofVirtual().name("grapevine-http").start(exchange);
     try {
       return exchange.get(TimeUnit.NANOSECONDS.convert(limit), TimeUnit.NANOSECONDS);
@@ -164,7 +164,7 @@ public final class BoundedHttpClient implements AutoCloseable {
     } catch (HttpException malformed) {
       throw new IOException(malformed.getMessage(), malformed);
     } finally {
-      // Closing alone would first read the rest of the body, however long that is.
+      // Cancel first, because close() would drain the rest of the body, however large it is.
       request.cancel();
       Closer.closeQuietly(response);
     }
@@ -176,13 +176,13 @@ public final class BoundedHttpClient implements AutoCloseable {
    */
   public static String describe(IOException fault) {
     return switch (fault) {
-      case ExchangeTimeoutException late -> "did not answer in the time of the job";
+      case ExchangeTimeoutException late -> "did not answer within the job's time limit";
       case UnknownHostException unknown -> "has a host name that this worker cannot resolve";
       case NoRouteToHostException lost -> "cannot be reached from this worker";
       case ConnectException refused -> "accepts no connections";
       case ConnectTimeoutException silent -> "accepts no connections";
       case SSLException distrusted -> "cannot be trusted: " + distrusted.getMessage();
-      default -> "ended the exchange too early: " + fault.getClass().getSimpleName();
+      default -> "closed the connection prematurely: " + fault.getClass().getSimpleName();
     };
   }
 

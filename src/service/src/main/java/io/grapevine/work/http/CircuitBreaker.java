@@ -13,15 +13,15 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Protects the jobs of an endpoint that accepts connections and then closes them without an answer.
- * A port forwarder does that while its server starts, and so does a server that crashes.
+ * Circuit breaker for an endpoint that accepts connections and then closes them without a response.
+ * This happens when a server crashes, or while a server behind a port forwarder is starting.
  *
- * <p>After such a loss the circuit is open, and the endpoint gets no job for a second. Then it is
- * half open, and gets one job at a time. Another loss doubles the backoff, and an answer closes the
- * circuit.
+ * <p>After such a failure the circuit is open, and the endpoint gets no jobs for one second. The
+ * circuit is then half open, and the endpoint gets one job at a time. Another failure doubles the
+ * backoff, and a response closes the circuit.
  *
- * <p>Any of the jobs that were lost may have caused the crash. So each of them runs alone when it
- * comes here again, and can then harm only itself. Thread-safe.
+ * <p>Any of the affected jobs may have caused the crash. So when one of them is retried on this
+ * worker, it runs alone, and a second crash cannot affect other jobs. Thread-safe.
  */
 final class CircuitBreaker {
   private static final Backoff FIRST_BACKOFF =
@@ -42,8 +42,8 @@ final class CircuitBreaker {
   }
 
   /**
-   * The lock that a job must have while it is at the endpoint. It is exclusive if the job has to
-   * run alone.
+   * Returns the lock that a job must hold while the endpoint processes it. The lock is exclusive if
+   * the job has to run alone.
    */
   synchronized Lock lockFor(JobId job) {
     return !isClosed() || suspects.contains(job) ? locks.writeLock() : locks.readLock();
@@ -59,7 +59,7 @@ final class CircuitBreaker {
 
   synchronized void lost(JobId job) {
     suspects.add(job);
-    // Jobs that are lost together lengthen the backoff only once.
+    // Jobs that fail together increase the backoff only once.
     if (!isOpen()) {
       backoff = backoff == null ? FIRST_BACKOFF : backoff.next();
       lostAt = nanoTime.getAsLong();

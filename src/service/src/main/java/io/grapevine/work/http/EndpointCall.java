@@ -24,9 +24,9 @@ import org.springframework.http.ContentDisposition;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Sends one job to an endpoint and waits for the result. While the endpoint answers 202 with a
- * {@code Location}, that is polled for progress. If the job ends earlier, the endpoint gets a
- * {@code DELETE}. Not thread-safe.
+ * Sends one job to an endpoint and waits for the result. If the endpoint responds with 202 and a
+ * {@code Location}, that URL is polled for progress. If the job is aborted before it finishes, a
+ * {@code DELETE} is sent to that URL. Not thread-safe.
  */
 final class EndpointCall {
   private static final Backoff FIRST_DELAY =
@@ -36,14 +36,16 @@ final class EndpointCall {
    * The timeout of the {@code DELETE}. It is shorter than the grace period of an interrupted
    * handler.
    */
-  private static final Duration DELETE_LIMIT = Duration.ofSeconds(2);
+  private static final Duration DELETE_TIMEOUT = Duration.ofSeconds(2);
 
   /**
-   * The runner's interrupt comes first at the time limit, so that it cannot hit the {@code DELETE}.
+   * Margin added to request timeouts, so that the runner's interrupt at the job's time limit
+   * arrives before the request times out. If the interrupt came second, it would abort the {@code
+   * DELETE} that follows.
    */
-  private static final Duration INTERRUPT_TIME = Duration.ofSeconds(1);
+  private static final Duration INTERRUPT_MARGIN = Duration.ofSeconds(1);
 
-  /** Polls in a row that may fail before the job counts as lost. */
+  /** Number of consecutive failed polls after which the job is considered lost. */
   private static final int MAX_FAILED_POLLS = 5;
 
   private static final int MAX_REDIRECTS = 5;
@@ -58,7 +60,7 @@ final class EndpointCall {
   private long sentAt;
   private String trace = "";
 
-  /** Where the accepted job is polled; null when there is none. */
+  /** The URL for polling the accepted job, or null if no job is pending at the endpoint. */
   private @Nullable HttpUrl accepted;
 
   EndpointCall(
@@ -81,7 +83,8 @@ final class EndpointCall {
    */
   EndpointResponse await() throws IOException, InterruptedException {
     try {
-      EndpointResponse response = send("POST", endpoint.url(), job.timeLeft().plus(INTERRUPT_TIME));
+      EndpointResponse response =
+          send("POST", endpoint.url(), job.timeLeft().plus(INTERRUPT_MARGIN));
       HttpUrl url = endpoint.url();
       int redirects = 0;
       while (isPending(response) && redirects <= MAX_REDIRECTS) {
@@ -111,14 +114,17 @@ final class EndpointCall {
   }
 
   /**
-   * Where the work was when it was stopped, as the endpoint has answered the {@code DELETE}; may be
-   * empty.
+   * Returns the stack trace of the aborted work, as reported in the response to the {@code DELETE}.
+   * May be empty.
    */
   String trace() {
     return trace;
   }
 
-  /** Whether the endpoint took the job, so that a later response tells how the work ended. */
+  /**
+   * Whether the endpoint has accepted the job, in which case later responses describe the outcome
+   * of the work.
+   */
   boolean hasBegun() {
     return hasBegun;
   }
@@ -149,9 +155,9 @@ final class EndpointCall {
       if (next.hasOriginOf(endpoint.url())) {
         return next;
       }
-      fault = "leads to another host";
+      fault = "points to another host";
     } catch (WorkFailedException malformed) {
-      // That message blames the client's input, so the one below is used instead.
+      // The exception's message would blame the client's input, so throw the one below instead.
     }
     throw WorkFailedException.retryable(
         "%s answered %s with a Location that %s; it has to be a path"
@@ -161,9 +167,9 @@ final class EndpointCall {
   private EndpointResponse poll(HttpUrl url) throws IOException, InterruptedException {
     for (int failures = 1; ; failures++) {
       try {
-        return send("GET", url, job.timeLeft().plus(INTERRUPT_TIME));
-      } catch (BodyTooLargeException | ExchangeTimeoutException | DiskFullException hopeless) {
-        throw hopeless;
+        return send("GET", url, job.timeLeft().plus(INTERRUPT_MARGIN));
+      } catch (BodyTooLargeException | ExchangeTimeoutException | DiskFullException unrecoverable) {
+        throw unrecoverable;
       } catch (IOException broken) {
         if (failures == MAX_FAILED_POLLS) {
           throw broken;
@@ -182,7 +188,7 @@ final class EndpointCall {
 
   private void cancel(HttpUrl url) {
     try {
-      JsonNode last = send("DELETE", url, DELETE_LIMIT).json();
+      JsonNode last = send("DELETE", url, DELETE_TIMEOUT).json();
       job.log(last.path("log").stringValue(""));
       trace = last.path("trace").stringValue("");
     } catch (IOException ignored) {
@@ -213,7 +219,7 @@ final class EndpointCall {
         request,
         limit,
         response -> {
-          slots.heard(response);
+          slots.onResponse(response);
           return EndpointResponse.read(response, job);
         });
   }
@@ -225,7 +231,7 @@ final class EndpointCall {
       request.setHeader(HttpHeaders.CONTENT_TYPE, form.mediaType());
       pieces = () -> form.pieces(job::payloadTree);
     } else {
-      boolean isPresentable = EndpointResponse.isPresentable(payload.mediaType());
+      boolean isPresentable = EndpointResponse.isValidHeaderValue(payload.mediaType());
       request.setHeader(
           HttpHeaders.CONTENT_TYPE, isPresentable ? payload.mediaType() : Content.JSON);
       payload
@@ -249,11 +255,14 @@ final class EndpointCall {
             }));
   }
 
-  /** Reports a body such as {@code {"percent": 40, "message": "page 4", "log": "new lines\n"}}. */
-  private void report(JsonNode news) {
-    job.log(news.path("log").stringValue(""));
-    if (news.has("percent") || news.has("message")) {
-      job.progress((int) news.path("percent").asDouble(0), news.path("message").asString(""));
+  /**
+   * Reports the progress and log output from a body such as {@code {"percent": 40, "message": "page
+   * 4", "log": "new lines\n"}}.
+   */
+  private void report(JsonNode update) {
+    job.log(update.path("log").stringValue(""));
+    if (update.has("percent") || update.has("message")) {
+      job.progress((int) update.path("percent").asDouble(0), update.path("message").asString(""));
     }
   }
 }

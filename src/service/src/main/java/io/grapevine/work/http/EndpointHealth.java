@@ -18,9 +18,9 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Knows whether an endpoint accepts connections: from jobs, and from probes between them. A probe
- * opens and closes one connection. It starts only when {@link #obstacle} is called, so there is no
- * thread to stop. Thread-safe.
+ * Tracks whether an endpoint accepts connections, based on job requests and periodic probes. A
+ * probe opens and closes one connection. Probes are triggered by calls to {@link #obstacle}, so
+ * there is no polling thread to stop. Thread-safe.
  */
 final class EndpointHealth {
   /** The probe interval while an endpoint is up, and the maximum backoff while it is down. */
@@ -30,7 +30,7 @@ final class EndpointHealth {
   static final Duration MIN_INTERVAL = Duration.ofMillis(250);
 
   private static final Logger LOG = LoggerFactory.getLogger(EndpointHealth.class);
-  private static final int DIAL_LIMIT_MILLIS = 2_000;
+  private static final int CONNECT_TIMEOUT_MILLIS = 2_000;
 
   private final HttpEndpoint endpoint;
   private final Probe probe;
@@ -65,7 +65,7 @@ final class EndpointHealth {
     this.nextProbe = nanoTime.getAsLong();
   }
 
-  /** Why the endpoint can take no job now; empty if it accepts connections. */
+  /** Returns the reason why the endpoint is unavailable, or empty if it accepts connections. */
   synchronized Optional<String> obstacle() {
     if (!isProbing && nanoTime.getAsLong() - nextProbe >= 0) {
       isProbing = true;
@@ -85,10 +85,11 @@ final class EndpointHealth {
     }
   }
 
-  /** The endpoint accepted a connection. */
+  /** Records that the endpoint accepted a connection. */
   synchronized void reached() {
     if (isKnown && obstacle.isPresent()) {
-      LOG.info("The endpoint of {} is back; this worker accepts such jobs again", endpoint.type());
+      LOG.info(
+          "The endpoint of {} is back; this worker is accepting such jobs again", endpoint.type());
     }
     isKnown = true;
     obstacle = Optional.empty();
@@ -96,7 +97,7 @@ final class EndpointHealth {
     nextProbe = nanoTime.getAsLong() + MAX_INTERVAL.toNanos();
   }
 
-  /** Notes a failed exchange, and returns whether not even a connection was made. */
+  /** Records a failed exchange. Returns true if the connection could not be established. */
   boolean failed(IOException fault) {
     boolean isDown =
         fault instanceof ConnectException
@@ -120,7 +121,8 @@ final class EndpointHealth {
       // Peers and endpoints start in any order, so a failure at startup is not logged as a warning.
       LOG.atLevel(isKnown ? Level.WARN : Level.INFO)
           .log(
-              "The endpoint of {} at {}:{} {}; this worker accepts such jobs as soon as it is up",
+              "The endpoint of {} at {}:{} {}; this worker will accept such jobs as soon as the"
+                  + " endpoint is up",
               endpoint.type(),
               endpoint.url().host(),
               endpoint.url().port(),
@@ -136,7 +138,7 @@ final class EndpointHealth {
     IOException latest = new UnknownHostException(url.host());
     for (InetAddress address : InetAddress.getAllByName(url.host())) {
       try (Socket socket = new Socket()) {
-        socket.connect(new InetSocketAddress(address, url.port()), DIAL_LIMIT_MILLIS);
+        socket.connect(new InetSocketAddress(address, url.port()), CONNECT_TIMEOUT_MILLIS);
         return;
       } catch (SocketTimeoutException silent) {
         latest = new ConnectException("no answer");

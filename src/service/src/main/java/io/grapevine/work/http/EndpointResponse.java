@@ -22,9 +22,9 @@ import tools.jackson.databind.node.MissingNode;
 /**
  * The response of an endpoint.
  *
- * @param location the raw {@code Location} header, which says where the result is or will be
- * @param retryAfter the delay that the endpoint asks for
- * @param content the whole body of a result, or the start of any other body
+ * @param location the raw {@code Location} header: the URL of the result, or the URL to poll
+ * @param retryAfter the delay requested by the endpoint
+ * @param content the complete body of a successful response, or the beginning of any other body
  */
 public record EndpointResponse(
     int status, Optional<String> location, Optional<Duration> retryAfter, Content content) {
@@ -38,20 +38,19 @@ public record EndpointResponse(
 
   private static final Set<Integer> TEMPORARY = Set.of(408, 425, 429);
 
-  /** Most bytes that are read of a response that is not a result. */
+  /** Maximum number of bytes read from a response that is not a result. */
   private static final int MAX_ERROR_SIZE = 1 << 20;
 
   private static final Pattern MEDIA_TYPE = Pattern.compile("[\\x20-\\x7e]{1,255}");
 
   /**
-   * Reads a response. The files and the large body of a result go to the peer's folder as they
-   * come.
+   * Reads a response. A result's files and large bodies are streamed to the peer's file storage.
    */
   public static EndpointResponse read(ClassicHttpResponse response, WorkContext job)
       throws IOException {
     int status = response.getCode();
     String header = Responses.header(response, HttpHeaders.CONTENT_TYPE);
-    String mediaType = isPresentable(header) ? header : Content.BINARY;
+    String mediaType = isValidHeaderValue(header) ? header : Content.BINARY;
     if (status / 100 != 2 || status == ACCEPTED) {
       byte[] body =
           status == ACCEPTED
@@ -74,7 +73,7 @@ public record EndpointResponse(
               noReferences));
     } catch (IllegalArgumentException malformed) {
       throw WorkFailedException.retryable(
-          "The endpoint's answer is malformed: " + malformed.getMessage());
+          "The endpoint's response is malformed: " + malformed.getMessage());
     }
   }
 
@@ -90,12 +89,12 @@ public record EndpointResponse(
         content);
   }
 
-  /** Whether the media type may be a header's value. */
-  static boolean isPresentable(String mediaType) {
+  /** Whether the media type is valid as an HTTP header value. */
+  static boolean isValidHeaderValue(String mediaType) {
     return MEDIA_TYPE.matcher(mediaType).matches();
   }
 
-  /** Whether the content is the whole result. */
+  /** Whether the status is 2xx. */
   public boolean isSuccess() {
     return status / 100 == 2;
   }
@@ -143,8 +142,8 @@ public record EndpointResponse(
   }
 
   /**
-   * The error in the endpoint's own words, from the member {@code error} or a plain text; empty if
-   * it gave none.
+   * Returns the endpoint's error message, from the JSON member {@code error} or a plain-text body;
+   * empty if there is none.
    */
   public Optional<String> error() {
     boolean isText = content.mediaType().startsWith("text/plain") || content.isJson();
@@ -153,7 +152,7 @@ public record EndpointResponse(
         .filter(text -> !text.isEmpty());
   }
 
-  /** The status, and the body if it is readable. */
+  /** Describes the response by its status, and by its body if that is text or JSON. */
   public String describe() {
     boolean isText = content.mediaType().startsWith("text/plain") || content.isJson();
     String text = isText ? content.bytes().text() : "";

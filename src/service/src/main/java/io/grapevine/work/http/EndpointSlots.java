@@ -14,28 +14,28 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * How many jobs an endpoint can run at once, while that is fewer than usual. The endpoint says so
- * with the header {@code Grapevine-Slots} on any response, for example while it replaces one of its
- * processes. It is then asked with {@code OPTIONS} until it leaves the header out. Work types with
- * the same URL share one instance. Thread-safe.
+ * Tracks a temporary reduction of an endpoint's concurrency. The endpoint reports it in the {@code
+ * Grapevine-Slots} header of any response, for example while it replaces one of its processes. It
+ * is then polled with {@code OPTIONS} until it omits the header. Work types with the same URL share
+ * one instance. Thread-safe.
  */
 public final class EndpointSlots {
   private static final int ALL = Integer.MAX_VALUE;
   private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
-  private static final Duration POLL_LIMIT = Duration.ofSeconds(5);
+  private static final Duration POLL_TIMEOUT = Duration.ofSeconds(5);
   private static final int MAX_BODY_SIZE = 4_096;
 
   private final HttpEndpoint endpoint;
   private final BoundedHttpClient client;
   private final AtomicInteger slots = new AtomicInteger(ALL);
-  private volatile String reason = "the endpoint has no slot ready";
+  private volatile String reason = "the endpoint has no free slot";
 
   public EndpointSlots(HttpEndpoint endpoint, BoundedHttpClient client) {
     this.endpoint = endpoint;
     this.client = client;
   }
 
-  /** Applies the endpoint's present limit to a readiness. */
+  /** Applies the endpoint's current slot limit to the given readiness. */
   Readiness limit(Readiness usual) {
     int now = slots.get();
     if (now == 0) {
@@ -44,13 +44,14 @@ public final class EndpointSlots {
     return now == ALL || usual.slots() > 0 ? usual : usual.withSlots(now);
   }
 
-  /** Responses may overtake each other, so one of a job can only lower the limit. */
-  void heard(ClassicHttpResponse response) {
-    int said = slotsIn(response);
-    if (said < ALL && slots.getAndAccumulate(said, Math::min) == ALL) {
-      Thread.ofVirtual()
-          .name("grapevine-slots-" + endpoint.type())
-          .start(this::pollUntilAllAreBack);
+  /**
+   * Updates the limit from a job's response. Responses can arrive out of order, so they can only
+   * lower the limit; only polling raises it.
+   */
+  void onResponse(ClassicHttpResponse response) {
+    int reported = slotsIn(response);
+    if (reported < ALL && slots.getAndAccumulate(reported, Math::min) == ALL) {
+      Thread.ofVirtual().name("grapevine-slots-" + endpoint.type()).start(this::pollUntilUnlimited);
     }
   }
 
@@ -59,20 +60,20 @@ public final class EndpointSlots {
     return !text.isEmpty() && text.matches("[0-9]{1,6}") ? Integer.parseInt(text) : ALL;
   }
 
-  private void pollUntilAllAreBack() {
+  private void pollUntilUnlimited() {
     try {
-      for (int said = ask(); said < ALL; said = ask()) {
-        slots.set(said);
+      for (int reported = poll(); reported < ALL; reported = poll()) {
+        slots.set(reported);
         Thread.sleep(POLL_INTERVAL);
       }
     } catch (IOException | InterruptedException | JacksonException _) {
-      // The next job or probe finds out whether the endpoint is down.
+      // Ignore the failure. The next job or probe will detect whether the endpoint is down.
     } finally {
       slots.set(ALL);
     }
   }
 
-  private int ask() throws IOException, InterruptedException {
+  private int poll() throws IOException, InterruptedException {
     HttpUrl url = endpoint.url();
     HttpUriRequestBase request = url.request("OPTIONS");
     endpoint.headers().forEach(request::setHeader);
@@ -80,7 +81,7 @@ public final class EndpointSlots {
         url,
         List.of(InetAddress.getAllByName(url.host())),
         request,
-        POLL_LIMIT,
+        POLL_TIMEOUT,
         response -> {
           if (Content.isJson(Responses.header(response, HttpHeaders.CONTENT_TYPE))) {
             reason =

@@ -40,26 +40,30 @@ import org.springframework.web.util.UriUtils;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Turns the body of an HTTP message into a payload or result. A form (RFC 7578) becomes JSON and a
- * list of files, and any other body with a file name becomes a lone file. Nothing large is on the
- * heap. Not thread-safe.
+ * Converts an HTTP message body into a payload or result. A multipart form (RFC 7578) becomes JSON
+ * plus a list of files, and a body with a file name becomes a single file. Large content is
+ * streamed to disk instead of being buffered on the heap. Not thread-safe.
  *
- * <p>A <em>flat form</em> begins with the part {@code $}, which is the JSON. Each further part is a
- * file, and is named after its place, as in {@code pages/0}. Any other form, such as one from curl
- * or a browser, becomes an object of its {@linkplain Content#FIELDS fields}.
+ * <p>A <em>flat form</em> starts with a part named {@code $} that contains the JSON. Each
+ * subsequent part is a file, named after its position in the JSON, as in {@code pages/0}. Any other
+ * form, such as one from curl or a browser, becomes an object of its {@linkplain Content#FIELDS
+ * fields}.
  */
 public final class FormReader {
   /**
-   * The part with the JSON of a flat form. With a file name, it is a file that is the whole value.
+   * Name of the part that contains a flat form's JSON. If this part has a file name, the entire
+   * value is that file.
    */
   static final String ROOT = "$";
 
-  /** A part with this header has no bytes, and refers to a file by its SHA-256. */
+  /** A part with this header is empty, and refers to an already stored file by its SHA-256. */
   private static final String REFERENCE = "grapevine-digest";
 
   private static final int BUFFER_SIZE = 64 << 10;
 
-  /** The heap that fields take while they are sorted, as a multiple of their text. */
+  /**
+   * Estimated heap usage while fields are grouped by name, as a multiple of their serialized size.
+   */
   private static final int FIELD_WEIGHT = 8;
 
   private static final int MAX_TEXT_SIZE = 1 << 20;
@@ -68,7 +72,7 @@ public final class FormReader {
   private final Function<Digest, Blob> references;
   private final MultipartStream parts;
 
-  /** The files that parts have referred to. */
+  /** The stored files that parts have referenced by digest. */
   private final Map<Digest, Bytes> referred = new HashMap<>();
 
   private int count;
@@ -89,9 +93,9 @@ public final class FormReader {
   /**
    * Reads a body to its end.
    *
-   * @param disposition the header {@code Content-Disposition}
+   * @param disposition the {@code Content-Disposition} header
    * @param scope the scope that stores the incoming blobs
-   * @param references a function that finds a file that a part refers to, or throws
+   * @param references looks up a stored file by digest, and throws if it is unknown
    * @throws IllegalArgumentException if the form or a header is malformed
    */
   public static Content read(
@@ -133,7 +137,7 @@ public final class FormReader {
     try {
       return ContentDisposition.parse(header);
     } catch (IllegalArgumentException | IndexOutOfBoundsException malformed) {
-      // Spring throws the latter for an unclosed quote.
+      // Spring throws IndexOutOfBoundsException for an unclosed quote.
       throw new IllegalArgumentException("a Content-Disposition is malformed", malformed);
     }
   }
@@ -180,8 +184,8 @@ public final class FormReader {
   }
 
   /**
-   * The values of one name may be anywhere in the form. So the fields are first written down in
-   * their order, and take memory only once the upload is over.
+   * Reads a form of plain fields. Fields with the same name need not be adjacent, so all fields are
+   * first spooled in order, and are grouped in memory only after the upload is complete.
    */
   private Blob readFields(Part first, FileList.Builder files) throws IOException {
     Blob inOrder =
@@ -232,7 +236,8 @@ public final class FormReader {
     if (part.fileName() == null && part.reference() == null) {
       Bytes text = scope.write(this::copyPart).bytes();
       Assert.isTrue(
-          text.size() <= MAX_TEXT_SIZE, "a text has at most 1 MiB; send a larger one as a file");
+          text.size() <= MAX_TEXT_SIZE,
+          "a text field can be at most 1 MiB; send larger content as a file");
       return new Field(part.name(), text.text(), "", 0, null);
     }
     FileEntry file = readFile(part);
@@ -257,7 +262,7 @@ public final class FormReader {
   }
 
   private void copyPart(OutputStream out) throws IOException {
-    // Closing this stream would read the rest of the part, even after a failure.
+    // Do not close this stream: closing it would read the rest of the part, even after a failure.
     parts.newInputStream().transferTo(out);
   }
 
@@ -266,7 +271,7 @@ public final class FormReader {
   }
 
   private Part readHeaders() throws IOException {
-    Assert.isTrue(count++ <= FileList.MAX_FILES, "a form has at most 100000 files and fields");
+    Assert.isTrue(count++ <= FileList.MAX_FILES, "a form can have at most 100000 files and fields");
     Map<String, String> headers = new HashMap<>();
     parts
         .readHeaders()

@@ -14,10 +14,11 @@ import java.util.stream.Stream;
 import org.springframework.web.util.UriUtils;
 import tools.jackson.databind.JsonNode;
 
-/** Writes a payload as the form that a {@link FormReader} would turn into it. */
+/** Encodes a payload as a multipart form. This is the inverse of {@link FormReader}. */
 final class FormWriter {
   /**
-   * Each value of a field repeats its name, so a small payload could become a form of gigabytes.
+   * Maximum total size of the part headers. Each value of a field repeats the field's name, so a
+   * small payload could otherwise expand to gigabytes.
    */
   private static final int MAX_HEADER_BYTES = 32 << 20;
 
@@ -41,7 +42,7 @@ final class FormWriter {
     return "multipart/form-data;boundary=" + boundary;
   }
 
-  /** The bytes of the form, in order. No file is read for this. */
+  /** Returns the form as a sequence of chunks. Files are not read until their chunk is consumed. */
   Stream<Bytes> pieces(Supplier<JsonNode> tree) {
     return Stream.concat(
         hasFields(value) ? fields(tree.get()) : flat(),

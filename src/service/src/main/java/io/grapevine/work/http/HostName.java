@@ -11,25 +11,25 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * International host names as browsers send them: UTS 46 without transitional processing, on the
- * Unicode data of the JDK. {@link java.net.IDN} follows IDNA 2003, which turns {@code straße} into
- * {@code strasse}, another site.
+ * Converts international host names to ASCII as browsers do: UTS 46 without transitional
+ * processing, using the JDK's Unicode data. {@link java.net.IDN} is unsuitable because it follows
+ * IDNA 2003, which turns {@code straße} into {@code strasse}, a different site.
  *
- * <p>The rules for joiners and for mixed directions are not checked. A name that breaks them gets
- * an ASCII form of its own, which registries do not give out.
+ * <p>The rules for joiners and bidirectional text are not checked. A name that violates them maps
+ * to a distinct ASCII name, which cannot be registered.
  */
 public final class HostName {
   private static final int MAX_TEXT_LENGTH = 2_048;
   private static final int MAX_LABEL_LENGTH = 63;
 
-  /** Characters that cannot be seen, except the two joiners. */
+  /** Invisible characters, except the zero-width joiner and non-joiner. */
   private static final Pattern IGNORED =
       Pattern.compile(
           "[\\u00AD\\u034F\\u115F\\u1160\\u17B4\\u17B5\\u180B-\\u180F\\u200B\\u2060-\\u2064"
               + "\\u206A-\\u206F\\u3164\\uFE00-\\uFE0F\\uFEFF\\uFFA0\\x{1BCA0}-\\x{1BCA3}"
               + "\\x{1D173}-\\x{1D17A}\\x{E0100}-\\x{E01EF}]");
 
-  /** Characters that look like a dot, or like several, but separate no labels. */
+  /** Characters that look like one or more dots but are not label separators. */
   private static final Pattern FALSE_DOT = Pattern.compile("[\\u2024-\\u2026\\uFE12\\uFE52]");
 
   private static final Pattern LABEL =
@@ -47,9 +47,9 @@ public final class HostName {
   private HostName() {}
 
   /**
-   * The name in ASCII and lower case; empty if it is no host name.
+   * Returns the name in lower-case ASCII, or empty if it is not a valid host name.
    *
-   * @param host the host as in a URL, where it may have percent escapes; no IPv6 address
+   * @param host the host part of a URL, possibly percent-encoded; must not be an IPv6 address
    */
   public static Optional<String> ascii(String host) {
     if (host.length() > MAX_TEXT_LENGTH) {

@@ -14,12 +14,12 @@ import org.jspecify.annotations.Nullable;
  * @param headers the headers that each request carries, such as API keys
  * @param payloadSchema the JSON Schema (draft 2020-12) of the payload, as text; {@code true} allows
  *     any JSON
- * @param resultSchema the same for the result, which it only describes
+ * @param resultSchema the JSON Schema of the result, which is informational and not enforced
  * @param enforcesSchema false if the endpoint checks its payloads itself
  * @param example a valid payload; null if there is none
  * @param concurrency the number of concurrent jobs; 0 to let the worker find the best number
- * @param sharesWorkspace whether it gets and returns paths in place of files. Only the Python
- *     processes that this peer has started do, since a path can name any file of this machine
+ * @param sharesWorkspace whether files are exchanged as paths instead of content. True only for
+ *     Python processes started by this peer, since a path can refer to any file on this machine
  */
 public record HttpEndpoint(
     WorkType type,
@@ -41,8 +41,8 @@ public record HttpEndpoint(
       Set.of("connection", "content-length", "content-type", "host", "transfer-encoding");
 
   /**
-   * @throws IllegalArgumentException with a readable sentence if a value is out of range; it never
-   *     holds a header's value
+   * @throws IllegalArgumentException with a user-facing message if a value is invalid; the message
+   *     never contains a header value
    */
   public HttpEndpoint {
     headers = Map.copyOf(headers);
@@ -55,7 +55,7 @@ public record HttpEndpoint(
           }
           if (OWN_HEADERS.contains(name.toLowerCase(Locale.ROOT))) {
             throw new IllegalArgumentException(
-                "the header %s of %s cannot be set; it follows from the request"
+                "the header %s of %s cannot be set; the worker sets it automatically"
                     .formatted(name, type));
           }
         });

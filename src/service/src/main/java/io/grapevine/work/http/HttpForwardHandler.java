@@ -37,7 +37,7 @@ public final class HttpForwardHandler implements ReadinessReporter {
   private final EndpointSlots slots;
   private final DeclaredOptions options;
 
-  /** Tells this endpoint's schema from those of other workers. */
+  /** A hash of the payload schema, used to distinguish it from other workers' schemas. */
   private final String schemaVersion;
 
   private final Readiness ready;
@@ -115,7 +115,7 @@ public final class HttpForwardHandler implements ReadinessReporter {
 
   private Optional<String> backoff() {
     return breaker.isOpen()
-        ? Optional.of(endpoint + " has closed a connection without an answer")
+        ? Optional.of(endpoint + " closed the connection without an answer")
         : Optional.empty();
   }
 
@@ -182,8 +182,8 @@ public final class HttpForwardHandler implements ReadinessReporter {
   }
 
   private WorkFailedException failure(EndpointResponse response, boolean hasBegun) {
-    // A limit or a wrong setting is a fact about the endpoint, and any other error is about the
-    // job.
+    // Rate limits and configuration errors concern the endpoint, so their message names it. Other
+    // errors concern the job, and are passed on unchanged.
     String detail =
         response
             .error()
@@ -203,7 +203,7 @@ public final class HttpForwardHandler implements ReadinessReporter {
       return WorkFailedException.permanent(detail);
     }
     if (response.isMisconfigured()) {
-      detail += " (check the URL and the headers that its worker has for it)";
+      detail += " (check the URL and the headers configured on the worker)";
     }
     return response.retry(detail, hasBegun);
   }

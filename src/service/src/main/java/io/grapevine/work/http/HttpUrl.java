@@ -17,16 +17,16 @@ import org.apache.hc.core5.http.HttpHost;
 import org.apache.hc.core5.net.URIAuthority;
 
 /**
- * An absolute http or https URL in the form of RFC 3986, with a host and without a fragment or user
- * name. Text is read as browsers read it (WHATWG URL Standard, section 4.4): a backslash before the
- * query is a slash, dot segments are resolved, and characters that the RFC does not allow are
+ * An absolute http or https URL (RFC 3986) with a host and without a fragment or user name. Parsing
+ * follows browser behavior (WHATWG URL Standard, section 4.4): a backslash before the query is
+ * treated as a slash, dot segments are resolved, and characters that the RFC does not allow are
  * escaped.
  *
  * @param uri the URL as a URI, which has no host if the host name has an underscore: use {@link
  *     #host}
  */
 public record HttpUrl(URI uri) {
-  /** Longest URL that is dialled or reported. */
+  /** Maximum length of a URL. */
   static final int MAX_LENGTH = 8_192;
 
   private static final Pattern FORM =
@@ -35,8 +35,9 @@ public record HttpUrl(URI uri) {
   private static final String IPV4 = "(?:" + OCTET + "\\.){3}" + OCTET;
 
   /**
-   * A host that "ends in a number" (WHATWG URL Standard, section 3.5) and is not in plain dotted
-   * decimal. Programs disagree about it: 0177.0.0.1 is public for Java, and loopback for curl.
+   * Matches a host that "ends in a number" (WHATWG URL Standard, section 3.5) but is not in plain
+   * dotted decimal. Parsers disagree about such hosts: Java reads 0177.0.0.1 as a public address,
+   * whereas curl reads it as loopback.
    */
   private static final Pattern AMBIGUOUS_NUMBER =
       Pattern.compile("(?!" + IPV4 + "$)(?:.*\\.)?(?:[0-9]+|0x[0-9a-f]*)\\.?");
@@ -53,9 +54,9 @@ public record HttpUrl(URI uri) {
   private static final HexFormat PERCENT = HexFormat.of().withPrefix("%").withUpperCase();
 
   /**
-   * Reads a URL of a client or of a redirect.
+   * Parses a URL supplied by a client or a redirect.
    *
-   * @throws WorkFailedException (permanent) if it is not such a URL
+   * @throws WorkFailedException (permanent) if it is not a valid absolute http or https URL
    */
   public static HttpUrl parse(String text) {
     String trimmed = text.strip();
@@ -124,7 +125,10 @@ public record HttpUrl(URI uri) {
         : HostName.ascii(host).orElseThrow(IllegalArgumentException::new);
   }
 
-  /** Escapes what RFC 3986 does not allow in a path and query; valid escapes stay. */
+  /**
+   * Percent-encodes characters that RFC 3986 does not allow in a path or query. Existing valid
+   * escapes are preserved.
+   */
   static String escape(String text) {
     return FORBIDDEN
         .matcher(text)
@@ -134,7 +138,7 @@ public record HttpUrl(URI uri) {
   /**
    * Resolves the location of a redirect.
    *
-   * @throws WorkFailedException (permanent) if it leads to something that is not such a URL
+   * @throws WorkFailedException (permanent) if the result is not a valid http or https URL
    */
   public HttpUrl resolve(String location) {
     String reference = location.strip().replaceAll("[\t\r\n]", "").split("#", 2)[0];
@@ -184,14 +188,14 @@ public record HttpUrl(URI uri) {
         : -1;
   }
 
-  /** Whether both are served by the same scheme, host and port. */
+  /** Whether the other URL has the same scheme, host and port. */
   boolean hasOriginOf(HttpUrl other) {
     return uri.getScheme().equals(other.uri.getScheme())
         && host().equals(other.host())
         && port() == other.port();
   }
 
-  /** The target of a request at one of the host's addresses. */
+  /** Returns the connection target for the given IP address of this URL's host. */
   public HttpHost at(InetAddress address) {
     return new HttpHost(uri.getScheme(), address, name(), port());
   }
@@ -203,7 +207,10 @@ public record HttpUrl(URI uri) {
     return request;
   }
 
-  /** The host name for the server and its certificate: without a final dot or a zone. */
+  /**
+   * Returns the host name for the Host header and certificate verification, without a trailing dot
+   * or IPv6 zone.
+   */
   private String name() {
     return host().replaceFirst("[.]$|%.*", "");
   }

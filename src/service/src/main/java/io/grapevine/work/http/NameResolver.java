@@ -8,7 +8,7 @@ import java.util.List;
 @FunctionalInterface
 public interface NameResolver {
   /**
-   * Returns all addresses of a name or of a literal address. May block for long.
+   * Returns all addresses of a host name or IP literal. May block for a long time.
    *
    * @throws UnknownHostException if there are none
    */

@@ -21,28 +21,28 @@ import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The payloads and results that pass between a peer and its own Python processes. Both see the
- * attempt's {@link Workspace}, so a message has only the paths of its files. It is one line of
- * JSON, followed by the body of the value:
+ * Encodes the payloads and results exchanged between a peer and the Python processes that it
+ * started. Both can access the attempt's {@link Workspace}, so a message contains file paths
+ * instead of file contents. A message is one line of JSON, followed by the value's body:
  *
  * <pre>
  * {"folder":"file:///…","mediaType":"application/json","files":[{"place":"/video","name":"a.mkv","mediaType":"video/x-matroska","path":"file:///…/a.mkv"}]}
  * {"video":null,"width":640}
  * </pre>
  *
- * <p>Paths are URIs (RFC 8089), so the two sides need not have the same locale. The other side is
- * {@code _paths.py}.
+ * <p>Paths are URIs (RFC 8089), so the two sides need not have the same locale. The Python
+ * counterpart is {@code _paths.py}.
  */
 final class PathMessages {
   static final String MEDIA_TYPE = "application/vnd.grapevine.paths";
 
-  /** What a task sees of bytes that were no file. */
+  /** File name under which a task sees content that was submitted without a name. */
   private static final String NAMELESS = "input.bin";
 
   private record FilePath(String place, String name, String mediaType, URI path) {}
 
   /**
-   * @param body a file that has the body, if that is too large to follow the line
+   * @param body the file that contains the body if it is too large to send inline, otherwise null
    */
   private record Payload(URI folder, String mediaType, List<FilePath> files, @Nullable URI body) {}
 
@@ -50,7 +50,7 @@ final class PathMessages {
 
   private PathMessages() {}
 
-  /** Lays out the payload of a job, and returns the message for it. */
+  /** Writes the payload's files to the workspace, and returns the message that refers to them. */
   static Content payload(WorkContext job) {
     try {
       return payload(job.payload(), job.workspace());
@@ -87,7 +87,10 @@ final class PathMessages {
     return Content.of(MEDIA_TYPE, message.toByteArray());
   }
 
-  /** Returns the result that an answer stands for. One without files comes as it is. */
+  /**
+   * Decodes a result message and reads the files that it refers to. A result without files is
+   * returned unchanged.
+   */
   static Content result(Content answer, Workspace workspace) {
     if (!answer.mediaType().equals(MEDIA_TYPE)) {
       return answer;
@@ -107,9 +110,9 @@ final class PathMessages {
       }
       return Content.of(result.mediaType(), Blob.of(body), FileList.of(files));
     } catch (IOException | IllegalArgumentException unsendable) {
-      // The work is done, so it must not be repeated.
+      // Fail permanently: the work is already done and must not be repeated.
       throw WorkFailedException.permanent(
-          "The task has returned, but its result cannot be sent: %s."
+          "The task returned, but its result cannot be sent: %s."
               .formatted(unsendable.getMessage()));
     }
   }

@@ -12,7 +12,7 @@ import org.apache.hc.core5.http.ClassicHttpResponse;
 import org.apache.hc.core5.http.Header;
 import org.apache.hc.core5.http.HttpEntity;
 
-/** Reads headers, and bodies within a limit. */
+/** Utilities for reading HTTP response headers and size-limited bodies. */
 public final class Responses {
   private static final Pattern SECONDS = Pattern.compile("[0-9]{1,9}");
 
@@ -27,8 +27,8 @@ public final class Responses {
   /**
    * Reads the body; a missing one is empty.
    *
-   * @throws BodyTooLargeException if it announces or has more bytes; no more than one byte past the
-   *     limit is read
+   * @throws BodyTooLargeException if the declared or actual length exceeds {@code maxSize}; at most
+   *     one byte past the limit is read
    */
   public static byte[] body(ClassicHttpResponse response, int maxSize) throws IOException {
     HttpEntity body = response.getEntity();
@@ -43,7 +43,7 @@ public final class Responses {
     return bytes;
   }
 
-  /** The body as it arrives; a missing one is empty. */
+  /** Returns the body as a stream, which is empty if the response has no body. */
   public static InputStream content(ClassicHttpResponse response) throws IOException {
     HttpEntity body = response.getEntity();
     InputStream content = body == null ? null : body.getContent();
@@ -57,17 +57,18 @@ public final class Responses {
   }
 
   /**
-   * The delay that a {@code Retry-After} header asks for (RFC 9110 section 10.2.3), never negative;
+   * The delay requested by a {@code Retry-After} header (RFC 9110 section 10.2.3), never negative;
    * empty if it is missing or unreadable.
    *
-   * @param date the {@code Date} header, or empty; a delay until a date is measured from it, since
-   *     clocks differ
+   * @param date the {@code Date} header, or empty; an absolute {@code Retry-After} is measured from
+   *     this date to compensate for clock skew
    */
   public static Optional<Duration> retryAfter(String value, String date, InstantSource clock) {
     if (SECONDS.matcher(value).matches()) {
       return Optional.of(Duration.ofSeconds(Long.parseLong(value)));
     }
-    // Most responses have no such header, and the parser would try three formats.
+    // Skip parsing in the common case of a missing header, because the parser would try three
+    // formats.
     Instant until = value.isEmpty() ? null : DateUtils.parseStandardDate(value);
     if (until == null) {
       return Optional.empty();

@@ -13,8 +13,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Resolves the name of a target once, and keeps the addresses that the policy allows. Only these
- * are dialled, so a name that changes between the check and the dial has no effect.
+ * Resolves a target's host name once and filters the addresses by the policy. Only these addresses
+ * are dialled, which prevents DNS rebinding between the check and the connection.
  */
 public final class TargetAddresses {
   private static final int MAX_ADDRESSES = 4;
@@ -24,7 +24,8 @@ public final class TargetAddresses {
   private final String advice;
 
   /**
-   * @param advice a sentence that says how to allow a refused address, which ends the error message
+   * @param advice a sentence appended to error messages that explains how to allow a refused
+   *     address
    */
   public TargetAddresses(TargetPolicy policy, NameResolver resolver, String advice) {
     this.policy = policy;
@@ -33,11 +34,12 @@ public final class TargetAddresses {
   }
 
   /**
-   * The addresses that may be dialled; at least one.
+   * Returns the addresses that may be dialled; never empty.
    *
    * @param target the name of the target in error messages
-   * @param deadline the deadline by {@link System#nanoTime}
-   * @throws WorkFailedException if there is none; another worker may have one
+   * @param deadline the deadline as a {@link System#nanoTime} value
+   * @throws WorkFailedException if no address is allowed or the lookup fails; another worker may
+   *     succeed
    */
   public List<InetAddress> of(String host, int port, Object target, long deadline)
       throws InterruptedException {
@@ -59,10 +61,10 @@ public final class TargetAddresses {
   }
 
   /**
-   * Why none of the host's addresses may be dialled. Empty if one may, and also if the name cannot
-   * be resolved now.
+   * Returns the reason why all of the host's addresses are refused. Returns empty if at least one
+   * is allowed, or if the name cannot currently be resolved.
    *
-   * @param deadline the deadline by {@link System#nanoTime}
+   * @param deadline the deadline as a {@link System#nanoTime} value
    */
   public Optional<String> refusal(String host, int port, long deadline)
       throws InterruptedException {
@@ -92,12 +94,11 @@ public final class TargetAddresses {
     try {
       return lookup.get(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
     } catch (TimeoutException late) {
-      throw WorkFailedException.unreachable(
-          "the name of %s was not resolved in time".formatted(target));
+      throw WorkFailedException.unreachable("the DNS lookup for %s timed out".formatted(target));
     } catch (ExecutionException failed) {
       if (failed.getCause() instanceof UnknownHostException) {
         throw WorkFailedException.unreachable(
-            "the host of %s is not known to the name server".formatted(target));
+            "the host of %s was not found in DNS".formatted(target));
       }
       throw WorkFailedException.unreachable("the name of %s cannot be resolved".formatted(target))
           .causedBy(failed);

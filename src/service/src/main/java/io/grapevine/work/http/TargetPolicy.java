@@ -17,23 +17,23 @@ import java.util.stream.Stream;
  * configuration allows. It refuses:
  *
  * <ul>
- *   <li>blocks that are not globally reachable by the IANA special-purpose address registries (RFC
- *       6890), and multicast
- *   <li>IPv6 addresses that lead to such an IPv4 address by 6to4 (RFC 3056), NAT64 (RFC 6052) or
- *       ISATAP (RFC 5214)
+ *   <li>blocks that are not globally reachable according to the IANA special-purpose address
+ *       registries (RFC 6890), and multicast
+ *   <li>IPv6 addresses that map to such an IPv4 address through 6to4 (RFC 3056), NAT64 (RFC 6052)
+ *       or ISATAP (RFC 5214)
  *   <li>the one public address where a cloud provider serves metadata to its machines
- *   <li>the machine's own addresses, also public ones: services that are open to the machine alone
+ *   <li>the machine's own addresses, even public ones: services that are intended for local use
  *       often listen there
- *   <li>the machine's own IPv6 networks, whose addresses are public though a router protects them
+ *   <li>the machine's own IPv6 networks, which have public addresses but are usually firewalled
  *   <li>ports of mail and other services, which browsers block too (Fetch Standard, section 2.8)
  * </ul>
  */
 public final class TargetPolicy {
   private static final Map<NetworkRange, String> REFUSED =
       Stream.of(
-              "this network: 0.0.0.0/8",
+              "non-routable: 0.0.0.0/8",
               "private: 10.0.0.0/8 172.16.0.0/12 192.168.0.0/16",
-              "carrier's private: 100.64.0.0/10",
+              "carrier-grade NAT: 100.64.0.0/10",
               "loopback: 127.0.0.0/8 ::1/128",
               "link-local: 169.254.0.0/16 fe80::/10",
               "special-purpose: 192.0.0.0/24 192.88.99.0/24 2001::/23",
@@ -41,8 +41,8 @@ public final class TargetPolicy {
               "benchmark: 198.18.0.0/15",
               "multicast: 224.0.0.0/4 ff00::/8",
               "reserved: 240.0.0.0/4",
-              // Azure's virtual machines find their metadata and credentials there.
-              "cloud provider's: 168.63.129.16/32",
+              // Azure serves VM metadata and credentials at this address.
+              "cloud metadata: 168.63.129.16/32",
               "private: fc00::/7 fec0::/10")
           .flatMap(TargetPolicy::refusals)
           .collect(Collectors.toUnmodifiableMap(Map.Entry::getKey, Map.Entry::getValue));
@@ -65,8 +65,8 @@ public final class TargetPolicy {
   private final Supplier<Set<InetAddress>> own;
 
   /**
-   * @param allowed targets that are dialled although they are not public
-   * @param own the present addresses of this machine
+   * @param allowed non-public targets that may be dialled
+   * @param own supplies this machine's current addresses
    */
   public TargetPolicy(List<AllowedTarget> allowed, Supplier<Set<InetAddress>> own) {
     this.allowed = List.copyOf(allowed);
@@ -79,13 +79,15 @@ public final class TargetPolicy {
         .map(range -> Map.entry(NetworkRange.of(range), parts[0]));
   }
 
-  /** Why the address is not dialled, such as "loopback"; empty if it is allowed. */
+  /**
+   * Returns the reason why the address is refused, such as "loopback", or empty if it is allowed.
+   */
   Optional<String> refusal(InetAddress address, int port) {
     if (allowed.stream().anyMatch(target -> target.contains(address, port))) {
       return Optional.empty();
     }
     if (OTHER_SERVICES.contains(port)) {
-      return Optional.of("another service's");
+      return Optional.of("blocked port's");
     }
     Optional<String> mine =
         own.get().stream().anyMatch(each -> isSameNetwork(each, address))
@@ -119,7 +121,7 @@ public final class TargetPolicy {
             && Arrays.equals(mine.getAddress(), 0, 8, other.getAddress(), 0, 8));
   }
 
-  /** Whether the interface identifier is 0:5efe or 200:5efe and an IPv4 address. */
+  /** Whether the interface identifier is 0:5efe or 200:5efe followed by an IPv4 address. */
   private static boolean isIsatap(byte[] address) {
     return address.length == 16
         && (address[8] & ~2) == 0

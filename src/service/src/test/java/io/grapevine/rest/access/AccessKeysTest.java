@@ -60,7 +60,7 @@ class AccessKeysTest {
     SecretFile.replace(file(), content.getBytes(UTF_8));
 
     assertThatThrownBy(() -> new Access(properties(false, Map.of())))
-        .hasMessageContaining("holds no key");
+        .hasMessageContaining("does not contain a key");
   }
 
   @Test

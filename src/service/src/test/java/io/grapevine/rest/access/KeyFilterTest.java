@@ -58,8 +58,8 @@ class KeyFilterTest {
       assertThat(peer.status("guess-" + i, HERE)).isEqualTo(401);
     }
 
-    assertThat(peer.guesses.book(HERE, Tokens.digest("a"))).hasValue(GuessLimit.INTERVAL);
-    assertThat(peer.guesses.book(HERE, Tokens.digest("b")))
+    assertThat(peer.guesses.reserve(HERE, Tokens.digest("a"))).hasValue(GuessLimit.INTERVAL);
+    assertThat(peer.guesses.reserve(HERE, Tokens.digest("b")))
         .hasValue(GuessLimit.INTERVAL.multipliedBy(2));
     peer.useUpTurns(HERE);
     assertThat(peer.status(LONG, HERE)).isEqualTo(200);
@@ -88,7 +88,7 @@ class KeyFilterTest {
     }
 
     void useUpTurns(String address) {
-      while (guesses.book(address, Tokens.digest("wrong")).isPresent()) {}
+      while (guesses.reserve(address, Tokens.digest("wrong")).isPresent()) {}
     }
 
     /** The status of a login, which accepts all kinds of secret. */

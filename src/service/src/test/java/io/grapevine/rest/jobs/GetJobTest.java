@@ -119,10 +119,10 @@ class GetJobTest extends RestTest {
         .startsWith("No machine")
         .contains("`echo`");
     assertThat(waitsFor(new WaitReason(Cause.NO_WORKER, List.of(), List.of(refusal), 1)))
-        .startsWith("No machine can do it now. me")
+        .startsWith("No machine can run the job now. me")
         .endsWith(": it has no gpu.");
     assertThat(waitsFor(new WaitReason(Cause.RETRY, List.of(), List.of(), 1)))
-        .contains("after a pause");
+        .contains("retried after a delay");
     assertThat(waitsFor(new WaitReason(Cause.REQUESTER_FULL, List.of(), List.of(), 1)))
         .contains("grapevine.jobs.max-active");
   }
@@ -279,7 +279,7 @@ class GetJobTest extends RestTest {
     String id = "00000000-0000-7000-8000-000000000000";
 
     JsonNode body = problem(get("/api/v1/jobs/" + id), 404, "job-not-found", "Job not found");
-    assertThat(body.path("detail").asString("")).contains(id, "longer ago than jobs are kept");
+    assertThat(body.path("detail").asString("")).contains(id, "retention period has passed");
   }
 
   @ParameterizedTest

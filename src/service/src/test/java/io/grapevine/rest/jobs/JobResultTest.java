@@ -148,7 +148,7 @@ class JobResultTest extends RestTest {
     problem(get(path + "/result"), 500, "data-damaged", "Stored data is damaged");
     problem(
         get(path + "/result", "Range", "bytes=0-0"), 500, "data-damaged", "Stored data is damaged");
-    assertThat(log).contains(path + "/result has found damaged data");
+    assertThat(log).contains(path + "/result found damaged data");
     assertThat(json(get(path)).path("result").hasNonNull("json")).isFalse();
     assertThat(get(path).statusCode()).isEqualTo(200);
   }

@@ -39,17 +39,18 @@ class WaitTextTest {
   void unknownTypeIsNamedWithTheKnownOnes() {
     WaitReason silence = new WaitReason(Cause.NO_WORKER, List.of(), List.of(), 1);
     assertThat(text("ehco", silence))
-        .isEqualTo("No machine does `ehco`; there are echo, http and web-scrape.");
-    assertThat(text("echo", silence)).isEqualTo("No machine that does `echo` has answered yet.");
+        .isEqualTo(
+            "No machine offers `ehco`; the available work types are echo, http and web-scrape.");
+    assertThat(text("echo", silence)).isEqualTo("No machine that offers `echo` has answered yet.");
   }
 
   @Test
   void requirementIsNamedOnlyIfEachMachineMissesIt() {
     Requirement gpu = new Requirement("gpu", Comparison.EQUALS, "yes");
     assertThat(text("echo", refused(Cause.NO_WORKER, RefusalReason.UNSUITABLE), gpu))
-        .isEqualTo("No machine that does `echo` has gpu=yes.");
+        .isEqualTo("No machine that offers `echo` has gpu=yes.");
     assertThat(text("echo", refused(Cause.NO_WORKER, RefusalReason.UNAVAILABLE), gpu))
-        .isEqualTo("No machine can do it now. gpu-box: why.");
+        .isEqualTo("No machine can run the job now. gpu-box: why.");
     assertThat(text("echo", refused(Cause.TOO_LARGE, RefusalReason.UNSUITABLE), gpu))
         .isEqualTo("The job is too large. gpu-box: why.");
   }
@@ -62,15 +63,16 @@ class WaitTextTest {
     assertThat(busy(Cause.BUSY, 1, GPU_BOX)).isEqualTo("gpu-box is busy until about 14:05 CET.");
     assertThat(busy(Cause.BUSY, 3, GPU_BOX, laptop))
         .isEqualTo(
-            "gpu-box and laptop are busy, the first until about 14:05 CET. 3 such jobs wait.");
+            "gpu-box and laptop are busy, the first until about 14:05 CET. 3 such jobs are"
+                + " waiting.");
     assertThat(busy(Cause.BETTER_WORKER, 1, GPU_BOX))
-        .startsWith("A machine is free, but a faster one is worth the wait: gpu-box is busy");
+        .startsWith("A machine is free, but the job is waiting for a faster one: gpu-box is busy");
   }
 
   @Test
   void lastAttemptNamesTheMachineThatItWaitsFor() {
     assertThat(busy(Cause.OTHER_WORKER, 1, GPU_BOX))
-        .endsWith("its last attempt waits for another: gpu-box.");
+        .endsWith("its last attempt is waiting for a different one: gpu-box.");
   }
 
   @Test
@@ -80,7 +82,7 @@ class WaitTextTest {
 
   @Test
   void outageNamesTheBucket() {
-    assertThat(busy(Cause.BUCKET, 1)).contains("waits for the bucket");
+    assertThat(busy(Cause.BUCKET, 1)).contains("written to the bucket");
   }
 
   @Test

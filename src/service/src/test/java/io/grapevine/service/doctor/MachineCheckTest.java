@@ -19,7 +19,7 @@ class MachineCheckTest {
         new MachineCheck(
                 () -> JobStore.Health.FINE,
                 data,
-                () -> Optional.of("this machine accepts jobs from 22:00-07:00 only"),
+                () -> Optional.of("this machine accepts jobs only during 22:00-07:00"),
                 Map::of)
             .examine();
 

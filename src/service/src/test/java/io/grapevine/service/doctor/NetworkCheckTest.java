@@ -173,8 +173,10 @@ class NetworkCheckTest {
   void failedJoinIsExplainedWhileTheMachineIsAlone() throws Exception {
     Machine nas = new Machine("nas");
 
-    new FailedJoin(folder).record("The invitation was used already. Run invite again.", List.of());
-    nas.finds("This machine could not join. The invitation was used already. Run invite again.");
+    new FailedJoin(folder)
+        .record("The invitation has already been used. Run invite again.", List.of());
+    nas.finds(
+        "This machine could not join. The invitation has already been used. Run invite again.");
 
     new Machine("pc");
     await().atMost(PATIENCE).until(() -> nas.faults().isEmpty());
@@ -202,10 +204,10 @@ class NetworkCheckTest {
 
     assertThat(adviceOnBox(laptop))
         .endsWith(
-            "invite with its types or --member on laptop, and grapevine serve --join on box.");
+            "invite with work types or --member on laptop, and grapevine serve --join on box.");
     assertThat(adviceOnBox(nas))
         .endsWith(
-            "invite with its types or --member on laptop, and grapevine serve --join on nas and"
+            "invite with work types or --member on laptop, and grapevine serve --join on nas and"
                 + " box.");
   }
 

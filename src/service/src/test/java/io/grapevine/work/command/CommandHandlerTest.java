@@ -113,7 +113,7 @@ class CommandHandlerTest {
   })
   void filesBesideTheResultFailTheJobRatherThanGetLost(String script, String name) {
     assertThatThrownBy(() -> handler("sh", "-c", script).run(job))
-        .hasMessageContaining("has left " + name);
+        .hasMessageContaining("command left " + name);
   }
 
   @Test
@@ -141,8 +141,8 @@ class CommandHandlerTest {
 
   @ParameterizedTest
   @CsvSource({
-    "printf X | dd of=$0 conv=notrunc, has changed {input}",
-    "rm $0; echo done, has removed {input}",
+    "printf X | dd of=$0 conv=notrunc, modified {input}",
+    "rm $0; echo done, deleted {input}",
     "mkdir out; touch out/page.pdf; echo done, [out/page.pdf]"
   })
   void commandWithoutOutputFailsIfItsRealResultWouldBeDeleted(String script, String error) {
@@ -192,7 +192,7 @@ class CommandHandlerTest {
     Files.setLastModifiedTime(Files.createFile(folder.resolve("out.jpg")), FileTime.fromMillis(0));
 
     assertThatThrownBy(() -> handler("tee", "out.jpg").run(job))
-        .hasMessageContaining("all jobs share it");
+        .hasMessageContaining("shared by all jobs");
   }
 
   @Test

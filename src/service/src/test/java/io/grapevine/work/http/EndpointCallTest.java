@@ -240,7 +240,7 @@ class EndpointCallTest {
     try (RawServer other = new RawServer((line, out) -> {})) {
       answers.add(status + "\nLocation: " + other.url("/runs/1"));
       assertThatThrownBy(() -> run(TestContext.of("{}")))
-          .hasMessageContaining("leads to another host")
+          .hasMessageContaining("points to another host")
           .isInstanceOfSatisfying(
               WorkFailedException.class, wrong -> assertThat(wrong.failure().retryable()).isTrue());
       assertThat(other.requests()).isEmpty();

@@ -278,7 +278,7 @@ class HttpForwardHandlerTest {
       TestContext hurried = new TestContext(Runs.json("1"), Duration.ofMillis(300));
       assertThatThrownBy(() -> handler(raw.url("/")).run(hurried))
           .isInstanceOf(WorkFailedException.class)
-          .hasMessageContaining("in the time of the job");
+          .hasMessageContaining("within the job's time limit");
       assertThat(raw.disconnected().await(10, TimeUnit.SECONDS)).isTrue();
     }
   }

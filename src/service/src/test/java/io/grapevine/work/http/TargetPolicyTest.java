@@ -20,25 +20,25 @@ class TargetPolicyTest {
 
   @ParameterizedTest
   @CsvSource({
-    "0.0.0.0,this network",
-    "0.255.255.255,this network",
+    "0.0.0.0,non-routable",
+    "0.255.255.255,non-routable",
     "10.0.0.0,private",
     "10.255.255.255,private",
-    "100.64.0.0,carrier's private",
-    "100.127.255.255,carrier's private",
+    "100.64.0.0,carrier-grade NAT",
+    "100.127.255.255,carrier-grade NAT",
     "127.0.0.1,loopback",
     "127.255.255.255,loopback",
     "169.254.169.254,link-local",
-    "100.100.100.200,carrier's private",
+    "100.100.100.200,carrier-grade NAT",
     "169.254.170.2,link-local",
     "192.0.0.192,special-purpose",
     "fd00:ec2::254,private",
     "fd20:ce::254,private",
     "fe80::a9fe:a9fe,link-local",
-    "168.63.129.16,cloud provider's",
-    "::ffff:168.63.129.16,cloud provider's",
-    "2002:a83f:8110::,cloud provider's",
-    "64:ff9b::a83f:8110,cloud provider's",
+    "168.63.129.16,cloud metadata",
+    "::ffff:168.63.129.16,cloud metadata",
+    "2002:a83f:8110::,cloud metadata",
+    "64:ff9b::a83f:8110,cloud metadata",
     "172.16.0.0,private",
     "172.31.255.255,private",
     "192.0.0.0,special-purpose",
@@ -158,7 +158,7 @@ class TargetPolicyTest {
 
   @Test
   void portOfAnotherServiceIsRefusedUnlessAllowed() {
-    assertThat(strict.refusal(address("8.8.1.1"), 25)).contains("another service's");
+    assertThat(strict.refusal(address("8.8.1.1"), 25)).contains("blocked port's");
     assertThat(strict.refusal(address("8.8.1.1"), 8080)).isEmpty();
     TargetPolicy open = new TargetPolicy(List.of(AllowedTarget.parse("8.8.1.1/32:25")), Set::of);
     assertThat(open.refusal(address("8.8.1.1"), 25)).isEmpty();

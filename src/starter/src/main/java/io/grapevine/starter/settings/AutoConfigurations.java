@@ -8,15 +8,15 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.util.ClassUtils;
 
 /**
- * Grapevine's own auto-configurations: that of the peer, and those of the built-in work types on
- * the class path.
+ * Finds Grapevine's auto-configurations on the class path: the peer's, and those of the built-in
+ * work types.
  */
 public final class AutoConfigurations {
   private static final ClassLoader LOADER = AutoConfigurations.class.getClassLoader();
 
   private AutoConfigurations() {}
 
-  /** The records of settings that they declare. */
+  /** Returns the {@code @ConfigurationProperties} records that these auto-configurations enable. */
   public static List<Class<?>> settings() {
     return ImportCandidates.load(AutoConfiguration.class, LOADER).getCandidates().stream()
         .filter(name -> name.startsWith("io.grapevine."))

@@ -6,8 +6,8 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * The inclusive bounds of a setting, for {@link SettingsCheck}. Durations count in milliseconds,
- * and sizes in bytes.
+ * The inclusive bounds of a setting, for {@link SettingsCheck}. Durations are in milliseconds, and
+ * sizes in bytes.
  */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.PARAMETER)

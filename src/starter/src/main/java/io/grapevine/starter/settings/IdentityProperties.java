@@ -7,8 +7,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 /**
  * The identity of this peer.
  *
- * @param keyFile file with the private key, which is the identity of this peer; created at the
- *     first start and never overwritten
+ * @param keyFile file with the private key that identifies this peer; created on first startup and
+ *     never overwritten
  */
 @ConfigurationProperties("grapevine.identity")
 public record IdentityProperties(@DefaultValue("data/peer.key") Path keyFile) {}

@@ -13,27 +13,28 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.util.unit.DataSize;
 
 /**
- * Limits for the jobs of clients, and how many outcomes are kept.
+ * Limits for clients' jobs, and for the number of retained outcomes.
  *
- * @param maxTimeout longest timeout of a job, and the timeout of a stored job or batch without one
- * @param maxAttempts largest maxAttempts of a job
- * @param allowedWorkers the only peer ids that may work for this peer; empty means all
- * @param policy how to choose a worker for a job without a policy
- * @param lease silence of a worker after which another one gets the job
- * @param maxActive jobs that run at once; further ones are queued
- * @param maxWaiting unfinished jobs in the store, whether due or not; further ones get a 503
- * @param maxWaitingSize total size of their payloads, and of the files that cannot be deleted yet;
- *     further jobs get a 503
- * @param maxClientWaiting unfinished jobs of one client; further ones get a 429
- * @param maxClientWaitingSize total size of the payloads of one client's unfinished jobs, and of
- *     its files that cannot be deleted yet; further jobs get a 429
- * @param clientRate jobs per second of one client, twice as many after a pause; further ones get a
- *     429
- * @param outcomesKept outcomes in the ledger, at most 10 000 in a temporary store; the oldest are
- *     removed first
- * @param keepAllOutcomes whether a peer that is only a worker subscribes to the outcomes and stores
- *     them, as a requester does
- * @param drainLimit longest wait for running work when the peer stops
+ * @param maxTimeout maximum timeout of a job; also the default timeout of a stored job or batch
+ * @param maxAttempts upper limit for a job's maxAttempts
+ * @param allowedWorkers ids of the peers that may run this peer's jobs; empty means all
+ * @param policy how to choose a worker for a job that specifies no policy
+ * @param lease how long a worker may be silent before its job fails over to another worker
+ * @param maxActive maximum number of jobs that run concurrently; additional jobs are queued
+ * @param maxWaiting maximum number of unfinished jobs in the store, whether due or not; additional
+ *     jobs get a 503
+ * @param maxWaitingSize maximum total size of unfinished jobs' payloads and of files that cannot be
+ *     deleted yet; additional jobs get a 503
+ * @param maxClientWaiting maximum number of unfinished jobs per client; additional jobs get a 429
+ * @param maxClientWaitingSize maximum total size, per client, of unfinished jobs' payloads and of
+ *     files that cannot be deleted yet; additional jobs get a 429
+ * @param clientRate maximum number of jobs per second per client, with bursts of twice that number;
+ *     additional jobs get a 429
+ * @param outcomesKept maximum number of outcomes in the ledger, capped at 10 000 in a temporary
+ *     store; the oldest are removed first
+ * @param keepAllOutcomes whether a worker-only peer subscribes to outcomes and stores them, as a
+ *     requester does
+ * @param drainLimit maximum time to wait for running jobs at shutdown
  */
 @ConfigurationProperties("grapevine.jobs")
 public record JobProperties(
@@ -51,22 +52,23 @@ public record JobProperties(
     @Bounds(min = 1) @DefaultValue("200000") int outcomesKept,
     @DefaultValue("false") boolean keepAllOutcomes,
     @Bounds(min = 0) @DefaultValue("20s") Duration drainLimit) {
-  /** Longest time to reach a worker and get its answer to an award. */
-  private static final Duration DIAL_LIMIT = Duration.ofSeconds(3);
+  /** Timeout for reaching a worker and receiving its response to an award. */
+  private static final Duration DIAL_TIMEOUT = Duration.ofSeconds(3);
 
-  /** Events of one kind that may wait for the loop thread. */
+  /** Maximum number of events of one kind that may be queued for the event loop. */
   private static final int MAILBOX_CAPACITY = 10_000;
 
   private static final long MAX_ACTIVE_BYTES = 48L << 20;
 
   /**
-   * What may wait in memory for a slot: for a few seconds, or because it cannot wait in the store.
+   * Maximum number of jobs that wait in memory for a slot, either briefly after being claimed or
+   * because they cannot wait in the store.
    */
   private static final int MAX_CLAIMED = 10_000;
 
   private static final long MAX_CLAIMED_BYTES = 24L << 20;
 
-  /** A temporary store holds no more than this, whatever the settings say. */
+  /** The capacity limit of a temporary store, regardless of the settings. */
   private static final Size MAX_TEMPORARY = new Size(100_000, 256L << 20);
 
   /**
@@ -87,7 +89,7 @@ public record JobProperties(
         maxTimeout,
         maxAttempts,
         policy,
-        DIAL_LIMIT,
+        DIAL_TIMEOUT,
         lease,
         new JobQueueLimits(
             requests ? maxActive : 0, MAX_ACTIVE_BYTES, MAX_CLAIMED, MAX_CLAIMED_BYTES),

@@ -41,11 +41,12 @@ public final class LocalMachine {
   }
 
   /**
-   * The measured attributes, and the configured ones, which replace them.
+   * Returns the detected attributes, overridden by the configured ones.
    *
-   * @param name the name of the peer, which a configured attribute cannot replace
+   * @param name the peer's name, which a configured attribute cannot override
    * @param processors the number of processors available for jobs
-   * @throws IllegalArgumentException with a sentence if a configured attribute is malformed
+   * @throws IllegalArgumentException if a configured attribute is malformed; the message is meant
+   *     for the user
    */
   static Attributes attributes(Map<String, String> configured, String name, int processors) {
     long memoryBytes =
@@ -65,8 +66,8 @@ public final class LocalMachine {
   }
 
   /**
-   * The current addresses of the network interfaces, and those that the peer announces, which
-   * differ behind address translation.
+   * Returns the current addresses of the network interfaces, plus the announced addresses, which
+   * differ behind NAT.
    */
   public static Set<InetAddress> addresses(List<Multiaddr> announced) {
     try {
@@ -79,7 +80,7 @@ public final class LocalMachine {
     }
   }
 
-  /** The processor architecture, under one name although systems call it differently. */
+  /** Returns the CPU architecture, normalized because operating systems name it differently. */
   private static String architecture() {
     String name = System.getProperty("os.arch", "").toLowerCase(Locale.ROOT);
     return switch (name) {

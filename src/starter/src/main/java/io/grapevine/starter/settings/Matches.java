@@ -5,12 +5,12 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
-/** The form of a setting that is text, for {@link SettingsCheck}. */
+/** A regular expression that a string setting must match, for {@link SettingsCheck}. */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.PARAMETER)
 public @interface Matches {
   String regexp();
 
-  /** Follows the name of the setting. */
+  /** The error message, which is appended to the setting's name. */
   String message();
 }

@@ -9,14 +9,12 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * Which peers may be connected with this one, in both directions. Denied peers and networks are
- * refused even if they are also allowed.
+ * Access rules for inbound and outbound connections. Deny rules take precedence over allow rules.
  *
- * @param allowedPeers the only peer ids that may connect; empty means all
- * @param deniedPeers peer ids that may not connect, even if they are allowed
- * @param allowedNetworks the only networks that may connect, such as 10.0.0.0/8 or fd00::/8; empty
- *     means all
- * @param deniedNetworks networks that may not connect, even if they are allowed
+ * @param allowedPeers ids of the peers that may connect; empty means all
+ * @param deniedPeers ids of peers that may not connect; takes precedence over the allow lists
+ * @param allowedNetworks networks that may connect, such as 10.0.0.0/8 or fd00::/8; empty means all
+ * @param deniedNetworks networks that may not connect; takes precedence over the allow lists
  */
 @ConfigurationProperties("grapevine.network.access")
 public record NetworkAccessProperties(

@@ -14,25 +14,25 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * Addresses of this peer, and how it finds others.
+ * This peer's addresses, and how it discovers other peers.
  *
- * @param listen addresses at which this peer listens for others
- * @param announce addresses at which others can reach this peer, if they differ from listen, as
- *     behind NAT
- * @param outsideAddresses addresses for invitations, such as that of a load balancer in front of a
- *     cluster; by default those of this peer
+ * @param listen addresses on which this peer listens for other peers
+ * @param announce addresses at which other peers can reach this one, if they differ from the listen
+ *     addresses, for example behind NAT
+ * @param outsideAddresses addresses to put in invitations, such as a load balancer in front of a
+ *     cluster; defaults to this peer's addresses
  * @param bootstrap addresses of peers to join, such as /ip4/10.0.0.5/tcp/4001; a /dns4 or /dns6
- *     name may stand for many peers, and /dnsaddr for those in its TXT records
+ *     name may resolve to many peers, and /dnsaddr resolves to the peers in its TXT records
  * @param mdns whether to find peers on the local network by multicast DNS
- * @param secretFile file with at least 32 random characters that all peers of a cluster share, and
- *     that let them invite other machines; created if it does not exist
- * @param keyFile libp2p's swarm.key, for a network without invitations that other implementations
- *     can join; created if it does not exist; it has two keys while one replaces the other
- * @param open whether peers may connect without the network's key
+ * @param secretFile file with a secret of at least 32 random characters, which all peers of a
+ *     cluster share and which lets them invite other machines; created if it does not exist
+ * @param keyFile libp2p swarm.key file, for a network without invitations that other
+ *     implementations can join; created if it does not exist; holds two keys during key rotation
+ * @param open whether peers may connect without the network key
  * @param stack the libp2p implementation: grapevine, or jvm-libp2p in a jar that was built with
  *     that Maven profile
- * @param invitation the secret line from an application's dashboard, which makes this peer its
- *     remote worker; bootstrap replaces the addresses in it
+ * @param invitation secret invitation from an application's dashboard, which makes this peer a
+ *     remote worker for that application; bootstrap overrides the addresses in it
  */
 @ConfigurationProperties("grapevine.network")
 public record NetworkProperties(
@@ -49,9 +49,9 @@ public record NetworkProperties(
 
   /** An implementation of libp2p. */
   public enum Stack {
-    /** The own stack, which has all features. */
+    /** Grapevine's own implementation, which supports all features. */
     GRAPEVINE,
-    /** The library jvm-libp2p, for an open network with fixed addresses. */
+    /** The jvm-libp2p library, which supports only an open network with fixed addresses. */
     JVM_LIBP2P
   }
 
@@ -59,14 +59,14 @@ public record NetworkProperties(
     if (Stream.of(secretFile, keyFile, invitation).filter(Objects::nonNull).count()
         > (open ? 0 : 1)) {
       throw new IllegalArgumentException(
-          "grapevine.network.open, secret-file, key-file and invitation each choose a network; keep"
+          "grapevine.network.open, secret-file, key-file and invitation are mutually exclusive; set"
               + " only one of them");
     }
   }
 
   /**
-   * Reads the invitation, which must be set. This is no converter, since Spring would log a value
-   * that it cannot convert.
+   * Parses the invitation, which must be set. This is not done in a Spring converter, because
+   * Spring would log the secret if conversion failed.
    *
    * @throws StartupException if it is malformed
    */
@@ -79,12 +79,12 @@ public record NetworkProperties(
     }
   }
 
-  /** Whether a setting brings the key of the network. */
+  /** Whether any setting provides the network key. */
   public boolean hasKey() {
     return secretFile != null || keyFile != null || invitation != null;
   }
 
-  /** Without the invitation. */
+  /** Omits the invitation, which is secret. */
   @Override
   public String toString() {
     return "grapevine.network at " + listen;

@@ -12,13 +12,16 @@ import java.util.Map;
 
 /** Finds the NVIDIA GPUs of this machine with {@code nvidia-smi}. */
 final class NvidiaGpus {
-  /** A driver that has to initialise its GPUs answers within seconds; a broken one may hang. */
-  private static final Duration ANSWER_LIMIT = Duration.ofSeconds(5);
+  /**
+   * Timeout for nvidia-smi. A driver initialises its GPUs within seconds, but a broken one may
+   * hang.
+   */
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   private static final int MAX_REPORT_BYTES = 16 << 10;
 
-  /** WSL has the program in a folder that the {@code PATH} of a service lacks. */
-  private static final String IN_WSL = "/usr/lib/wsl/lib/nvidia-smi";
+  /** The location of nvidia-smi on WSL, which is not on a service's {@code PATH}. */
+  private static final String WSL_PATH = "/usr/lib/wsl/lib/nvidia-smi";
 
   private NvidiaGpus() {}
 
@@ -28,8 +31,8 @@ final class NvidiaGpus {
   }
 
   /**
-   * Reads a report with the name of one GPU in each line. Different models become a list that is
-   * separated by commas, so that a job can require one of them with {@code CONTAINS}.
+   * Parses output with one GPU name per line. Different models are joined into a comma-separated
+   * list, so that a job can require one of them with {@code CONTAINS}.
    */
   static Map<String, String> attributes(String report) {
     List<String> names =
@@ -46,14 +49,14 @@ final class NvidiaGpus {
   }
 
   private static String report() {
-    String program = new File(IN_WSL).canExecute() ? IN_WSL : "nvidia-smi";
+    String program = new File(WSL_PATH).canExecute() ? WSL_PATH : "nvidia-smi";
     try {
       Process process =
           new ProcessBuilder(program, "--query-gpu=name", "--format=csv,noheader")
               .redirectError(ProcessBuilder.Redirect.DISCARD)
               .start();
       try (InputStream out = process.getInputStream()) {
-        return process.waitFor(ANSWER_LIMIT) && process.exitValue() == 0
+        return process.waitFor(TIMEOUT) && process.exitValue() == 0
             ? new String(out.readNBytes(MAX_REPORT_BYTES), US_ASCII)
             : "";
       } finally {

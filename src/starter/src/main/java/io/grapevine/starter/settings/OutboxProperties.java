@@ -4,15 +4,15 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * The table in an application's own database that holds the jobs of its transactions, unless that
- * database is the store.
+ * Settings for the outbox table, which holds jobs submitted in transactions when the application's
+ * database is not the store.
  *
- * @param initializeSchema when Grapevine creates the table: always, never, or embedded, which means
- *     in an embedded database such as H2
+ * @param initializeSchema when to create the outbox table: always, never, or embedded (only in an
+ *     embedded database such as H2)
  */
 @ConfigurationProperties("grapevine.outbox")
 public record OutboxProperties(@DefaultValue("embedded") Initialization initializeSchema) {
-  /** The values that Spring Boot's own {@code initialize-schema} settings have. */
+  /** The same values as in Spring Boot's {@code initialize-schema} settings. */
   public enum Initialization {
     ALWAYS,
     EMBEDDED,

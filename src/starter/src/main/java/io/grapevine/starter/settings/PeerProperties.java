@@ -9,27 +9,26 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 /**
  * Name and roles of this peer.
  *
- * @param name name of this machine in answers, the page and the log, 1 to 63 printable ASCII
- *     characters; by default the host name
- * @param roles what this peer does: requester (accepts jobs over HTTP), worker, or both. Each
- *     instance of an application is a requester, and requester alone switches its handlers off
+ * @param name name of this machine in API responses, the dashboard and logs, 1 to 63 printable
+ *     ASCII characters; defaults to the host name
+ * @param roles what this peer does: requester (accepts jobs over HTTP), worker, or both. Every
+ *     instance of an application is a requester, and setting only requester disables its handlers
  * @param meteredTypes work types that always get their own label in the meters, even while no
  *     worker offers them
- * @param enabled false switches the starter off, so that an application has none of its beans
- * @param test whether an application that embeds the peer gets a private, temporary one, whatever
- *     its settings for storage, identity and network say
- * @param mapper name of the JsonMapper bean for the payloads of an application that embeds the
- *     peer; by default its primary one
- * @param captureLogs whether the lines that an application logs within a handler are copied to the
- *     log of the job
+ * @param enabled whether the starter is enabled; if false, an application gets none of its beans
+ * @param test whether an application gets a private, temporary peer for tests, which ignores the
+ *     storage, identity and network settings
+ * @param mapper name of the JsonMapper bean that an embedded peer uses for payloads; defaults to
+ *     the application's primary mapper
+ * @param captureLogs whether an application's log output from within a handler is copied to the
+ *     job's log
  */
 @ConfigurationProperties("grapevine")
 public record PeerProperties(
     @Matches(
             regexp = "[!-~]([ -~]{0,61}[!-~])?",
             message =
-                "must be 1 to 63 printable ASCII characters, the first and the last of them no"
-                    + " space")
+                "must be 1 to 63 printable ASCII characters, with no leading or trailing space")
         @Nullable String name,
     @DefaultValue({"requester", "worker"}) Set<Role> roles,
     @DefaultValue Set<WorkType> meteredTypes,

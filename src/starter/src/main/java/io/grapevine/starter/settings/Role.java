@@ -1,6 +1,6 @@
 package io.grapevine.starter.settings;
 
-/** What a peer does for others. */
+/** A role that a peer can have in the network. */
 public enum Role {
   /** Accepts jobs from clients and finds workers for them. */
   REQUESTER,

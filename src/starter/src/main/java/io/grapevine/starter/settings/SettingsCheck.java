@@ -42,23 +42,24 @@ import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.util.unit.DataSize;
 
 /**
- * Binds all settings once before anything starts. Spring reports a value that it cannot convert.
- * This class refuses what Spring would let pass: an unknown name, a number without its unit, a
- * missing variable, a value out of range. It prints no values, since a misplaced one may be a key.
+ * Binds and validates all settings before anything starts. Spring already reports values that it
+ * cannot convert. This class also rejects what Spring would accept: an unknown name, a number
+ * without a unit, an unresolved variable, or a value out of range. It never prints values, since a
+ * misplaced value may be a secret.
  */
 public final class SettingsCheck implements BindHandler {
 
   private static final Logger LOG = LoggerFactory.getLogger(SettingsCheck.class);
 
-  /** First words of the settings of Spring Boot, which are not checked. */
-  private static final Set<String> OF_SPRING =
+  /** Top-level prefixes of Spring Boot's settings, which are not checked. */
+  private static final Set<String> SPRING_PREFIXES =
       Set.of("debug", "info", "logging", "management", "server", "spring", "springdoc", "trace");
 
   /**
-   * The environment variables that the command line reads, and those that the Helm chart gives a
-   * pool although only the service has these settings.
+   * Environment variables that cause no warning: those that the command line reads, and those that
+   * the Helm chart sets for a worker pool although only the standalone service uses them.
    */
-  private static final Set<String> OF_OTHER_PROGRAMS =
+  private static final Set<String> IGNORED_VARIABLES =
       Set.of(
           "grapevine.invitation",
           "grapevine.url",
@@ -78,7 +79,7 @@ public final class SettingsCheck implements BindHandler {
           new Removed(
               "grapevine.web-scrape.browser",
               "",
-              "web-scrape no longer renders pages. Use a browser in a work type of your own."),
+              "web-scrape no longer renders pages. Use a browser in a custom work type."),
           new Removed(
               "grapevine.work-type-jars",
               "",
@@ -86,9 +87,9 @@ public final class SettingsCheck implements BindHandler {
                   + " docs/guides/java-work-types.md."));
 
   /**
-   * A setting of a feature that no longer exists. It is refused even in an environment variable.
+   * A setting for a removed feature. It is rejected even in an environment variable.
    *
-   * @param off the value that switched the feature off, which is still accepted
+   * @param off the value that disabled the feature, which is still accepted
    */
   private record Removed(String name, String off, String advice) {
     boolean matches(ConfigurationPropertyName given) {
@@ -96,17 +97,17 @@ public final class SettingsCheck implements BindHandler {
     }
   }
 
-  /** The names that the binder has asked for. */
+  /** The setting names that the binder has looked up. */
   private final Set<ConfigurationPropertyName> known = new LinkedHashSet<>();
 
   private final Set<String> mistakes = new LinkedHashSet<>();
 
   /**
-   * Checks the settings of a process that Grapevine owns, and gives its context the converters for
-   * them.
+   * Validates the settings of a standalone Grapevine process, and registers their converters in its
+   * context.
    *
-   * @param furtherRecords the records of settings that no auto-configuration declares
-   * @param otherMistakes what the caller has found, which is reported in the same message
+   * @param furtherRecords additional settings records that no auto-configuration declares
+   * @param otherMistakes errors that the caller has found, to be reported in the same message
    */
   public void checkProcess(
       ConfigurableApplicationContext context,
@@ -130,10 +131,10 @@ public final class SettingsCheck implements BindHandler {
   }
 
   /**
-   * Binds and checks the settings of a peer inside another application. It looks only at names that
-   * begin with {@code grapevine}, and changes nothing in the environment.
+   * Binds and validates the settings of an embedded peer. Checks only names that start with {@code
+   * grapevine}, and does not modify the environment.
    *
-   * @return the records of settings by their types
+   * @return the settings records by type
    */
   public Map<Class<?>, Object> bindEmbedded(
       ConfigurableEnvironment environment, List<ConfigurationPropertySource> sources) {
@@ -160,7 +161,7 @@ public final class SettingsCheck implements BindHandler {
     }
   }
 
-  /** Binds one record of settings, notes its mistakes, and returns it. */
+  /** Binds and returns one settings record, collecting any errors. */
   private Object checkValues(Class<?> type, Binder binder) {
     String prefix = type.getAnnotation(ConfigurationProperties.class).value();
     Bindable<?> group =
@@ -211,7 +212,8 @@ public final class SettingsCheck implements BindHandler {
     if (form != null && !result.toString().matches(form.regexp())) {
       mistakes.add("%s %s.".formatted(name, form.message()));
     }
-    // Spring leaves an unresolved ${VARIABLE} as it is, so that text could become an API key.
+    // Spring leaves an unresolved ${VARIABLE} unchanged, so the placeholder could end up as an API
+    // key.
     ConfigurationProperty given = context.getConfigurationProperty();
     if (given != null
         && result instanceof String text
@@ -224,7 +226,7 @@ public final class SettingsCheck implements BindHandler {
         && given.getName().equals(name)) {
       for (ConfigurationPropertySource source : context.getSources()) {
         if (source.containsDescendantOf(name) == ConfigurationPropertyState.PRESENT) {
-          mistakes.add("%s has further settings, so set its URL as %<s.url.".formatted(name));
+          mistakes.add("%s has nested settings, so set its URL as %<s.url.".formatted(name));
         }
       }
     }
@@ -238,19 +240,22 @@ public final class SettingsCheck implements BindHandler {
     if (!(error instanceof ConverterNotFoundException)) {
       throw error;
     }
-    mistakes.add("%s has named values. Set each by itself, as %<s.NAME=VALUE.".formatted(name));
+    mistakes.add("%s is a map. Set each entry separately, as %<s.NAME=VALUE.".formatted(name));
     return null;
   }
 
-  /** Unlike environment variables, arguments and files hold nothing for other programs. */
+  /**
+   * Whether the source is the command line or a configuration file. Unlike the environment, these
+   * contain no settings for other programs.
+   */
   private static boolean isOnlyForThisProcess(ConfigurationPropertySource source) {
     return source.getUnderlyingSource() instanceof CommandLinePropertySource
         || source.getUnderlyingSource() instanceof OriginTrackedMapPropertySource;
   }
 
   /**
-   * @param everyName whether to check all names but Spring Boot's, or only those below {@code
-   *     grapevine}
+   * @param everyName true to check all names except Spring Boot's, false to check only those under
+   *     {@code grapevine}
    */
   private void checkNames(ConfigurationPropertySource source, boolean everyName) {
     if (!(source instanceof IterableConfigurationPropertySource names)) {
@@ -258,7 +263,7 @@ public final class SettingsCheck implements BindHandler {
     }
     for (ConfigurationPropertyName name : names.filter(one -> !one.isEmpty())) {
       String first = name.getElement(0, ConfigurationPropertyName.Form.UNIFORM);
-      boolean isChecked = everyName ? !OF_SPRING.contains(first) : first.equals("grapevine");
+      boolean isChecked = everyName ? !SPRING_PREFIXES.contains(first) : first.equals("grapevine");
       if (!isChecked || known.contains(name) || isListEntry(name)) {
         continue;
       }
@@ -270,7 +275,7 @@ public final class SettingsCheck implements BindHandler {
         }
       } else if (new UnboundElementsSourceFilter().apply(source)) {
         mistakes.add("There is no setting %s. %s".formatted(name, advice(name)));
-      } else if (!OF_OTHER_PROGRAMS.contains(name.toString())
+      } else if (!IGNORED_VARIABLES.contains(name.toString())
           && known.stream().noneMatch(one -> letters(one).equals(letters(name)))) {
         // Only a warning, because clients and Kubernetes also set variables named GRAPEVINE_*.
         LOG.warn("{} in the environment is not a setting and is ignored", name);
@@ -297,10 +302,11 @@ public final class SettingsCheck implements BindHandler {
             .toList();
     return siblings.isEmpty()
         ? "See docs/reference/settings.md."
-        : "%s has %s.".formatted(unknown.getParent(), String.join(", ", siblings));
+        : "The settings under %s are %s."
+            .formatted(unknown.getParent(), String.join(", ", siblings));
   }
 
-  /** Teaches a conversion service the types of Grapevine's settings. */
+  /** Registers the converters for the types used in Grapevine's settings. */
   public static void addConverters(ConverterRegistry registry) {
     addConverter(registry, Multiaddr.class, Multiaddr::parse);
     addConverter(registry, PeerId.class, PeerId::parse);
@@ -327,7 +333,8 @@ public final class SettingsCheck implements BindHandler {
   }
 
   /**
-   * Reads a path as a file. Spring's PathEditor tries a servlet resource first, and fails at "../".
+   * Parses a plain file path. Spring's PathEditor tries a servlet resource first, which fails on
+   * "../".
    */
   private static final class FilePathEditor extends PropertyEditorSupport {
     @Override

@@ -11,25 +11,26 @@ import org.springframework.util.unit.DataSize;
 /**
  * Where jobs are stored, and for how long.
  *
- * @param url where jobs are stored: jdbc:sqlite: and a file for this peer only,
+ * @param url where jobs are stored: jdbc:sqlite: followed by a file that only this peer uses,
  *     jdbc:postgresql://host/name for a database that several requesters can share, or memory to
- *     keep at most 100 000 waiting jobs and 10 000 finished ones in a temporary file until the peer
+ *     keep at most 100 000 waiting and 10 000 finished jobs in a temporary file until the peer
  *     stops
- * @param user user of the PostgreSQL database
- * @param password password of the PostgreSQL database
- * @param schema schema of the PostgreSQL database that has the tables; grapevine by default
- * @param bucket where new files are kept instead of in the store: s3://BUCKET/PREFIX at Amazon, or
- *     https://HOST/BUCKET/PREFIX at any S3-compatible server; credentials come from the usual
- *     places of the AWS SDK
- * @param lease silence of a requester after which others on the same database resume its jobs
- * @param keptFor how long jobs that have succeeded are kept
- * @param deadKeptFor how long jobs that have ended without success are kept
- * @param maxKept jobs that are kept after a success, and as many again without one; the oldest are
- *     removed first
- * @param maxKeptSize total size of each of these two groups, and as much again for the files in the
- *     payloads of successes and of released jobs
- * @param maxResultsSize total size of the files of results and of dead jobs; by default half of the
- *     disk space that would be free without them, 20GB in PostgreSQL, and 1TB in a bucket
+ * @param user user name for the PostgreSQL database
+ * @param password password for the PostgreSQL database
+ * @param schema PostgreSQL schema that contains the tables; defaults to grapevine
+ * @param bucket bucket in which new files are kept instead of the store: s3://BUCKET/PREFIX for
+ *     Amazon S3, or https://HOST/BUCKET/PREFIX for any S3-compatible server; credentials come from
+ *     the AWS SDK's standard locations
+ * @param lease how long a requester may be silent before other requesters on the same database take
+ *     over its jobs
+ * @param keptFor how long successful jobs are retained
+ * @param deadKeptFor how long unsuccessful jobs are retained
+ * @param maxKept maximum number of retained jobs, applied separately to successful and unsuccessful
+ *     jobs; the oldest are removed first
+ * @param maxKeptSize maximum total size of retained jobs, applied separately to successful jobs, to
+ *     unsuccessful jobs, and to the files of successful jobs' payloads and of released jobs
+ * @param maxResultsSize maximum total size of the files of results and dead jobs; defaults to half
+ *     the disk space that would be free without them, or 20GB in PostgreSQL, or 1TB in a bucket
  */
 @ConfigurationProperties("grapevine.storage")
 public record StorageProperties(
@@ -62,7 +63,7 @@ public record StorageProperties(
         true);
   }
 
-  /** Without the password. */
+  /** Omits the password. */
   @Override
   public String toString() {
     return "grapevine.storage with user " + user;

@@ -22,25 +22,25 @@ import org.springframework.util.unit.DataSize;
 /**
  * Limits and rules of this peer as a worker.
  *
- * @param processors processors for jobs; 0 means all of this machine
- * @param slots jobs at once, for all handlers together that have no concurrency of their own; 0
- *     lets the worker find the number. In an application the default is the size of its connection
- *     pool minus four, from 1 to 16
- * @param workTypes the only work types that this worker does; empty means all that it knows, except
- *     for the built-in ones that are not enabled
+ * @param processors number of processors available for jobs; 0 means all
+ * @param slots maximum number of concurrent jobs, shared by all handlers that do not set their own
+ *     concurrency; 0 lets the worker tune it automatically. In an application, defaults to the
+ *     connection pool size minus four, limited to between 1 and 16
+ * @param workTypes work types that this worker runs; empty means all known types, except built-in
+ *     ones that are not enabled
  * @param maxPayloadSize largest payload that this worker accepts, including its files
- * @param resultRetention how long a result is kept that its requester has not fetched
- * @param maxResultsDisk disk space for results that were not fetched, not counting their files; the
- *     oldest are removed first; 0 means that they do not survive a restart
- * @param allowedRequesters the only peers that may send work here, each as its id, or as {@code
- *     client@id} for one of its clients; empty means all
- * @param hours time of the day in which this machine accepts jobs, such as 22:00-07:00; without it,
- *     the whole day
- * @param onlyWhenIdle whether this machine accepts jobs only while no other program uses more than
- *     a quarter of its processors
- * @param attributes what jobs can require of this worker, such as region=eu; name, cpus, memory-mb,
- *     gpus, gpu-model, os and arch are known by themselves, and code-version names the version of
- *     its code
+ * @param resultRetention how long to retain a result that its requester has not fetched
+ * @param maxResultsDisk maximum disk space for unfetched results, excluding their files; the oldest
+ *     are removed first; 0 means that results do not survive a restart
+ * @param allowedRequesters peers that may send jobs to this worker, each given as a peer id, or as
+ *     {@code client@id} for one of its clients; empty means all
+ * @param hours daily time window in which this machine accepts jobs, such as 22:00-07:00; defaults
+ *     to all day
+ * @param onlyWhenIdle whether this machine accepts jobs only while other programs use at most a
+ *     quarter of its processors
+ * @param attributes attributes that jobs can require of this worker, such as region=eu; name, cpus,
+ *     memory-mb, gpus, gpu-model, os and arch are detected automatically, and code-version
+ *     identifies the version of its code
  */
 @ConfigurationProperties("grapevine.worker")
 public record WorkerProperties(
@@ -53,19 +53,20 @@ public record WorkerProperties(
     @DefaultValue Set<AllowedRequester> allowedRequesters,
     @Matches(
             regexp = "|([01]\\d|2[0-3]):[0-5]\\d-(([01]\\d|2[0-3]):[0-5]\\d|24:00)",
-            message = "must be a time of the day such as 22:00-07:00")
+            message = "must be a time range such as 22:00-07:00")
         @Nullable String hours,
     @DefaultValue("false") boolean onlyWhenIdle,
     @DefaultValue Map<String, String> attributes) {
-  /** How long a slot is reserved for a requester that does not use it. */
+  /** How long a slot stays reserved for a requester that does not use it. */
   private static final Duration RESERVATION = Duration.ofSeconds(3);
 
   private static final int MAX_RESULTS = 1_000;
 
   /**
-   * The times at which this machine accepts jobs.
+   * Returns the rules for when this machine accepts jobs.
    *
-   * @param loadByOthers share of the processors that other processes use now, 0 to 1
+   * @param loadByOthers the fraction of CPU capacity that other processes currently use, from 0 to
+   *     1
    */
   public Availability availability(MachinePause pause, DoubleSupplier loadByOthers) {
     return new Availability(
@@ -79,8 +80,8 @@ public record WorkerProperties(
   /**
    * The configuration of the worker.
    *
-   * @param name of the peer
-   * @param known work types with their concurrency; empty if the peer is no worker
+   * @param name the peer's name
+   * @param known work types with their concurrency; empty if the peer is not a worker
    * @throws StartupException if a work type is unknown, or an attribute is malformed
    */
   public WorkerConfig toConfig(String name, SortedMap<WorkType, Integer> known) {
@@ -105,7 +106,7 @@ public record WorkerProperties(
     for (WorkType type : workTypes) {
       if (!known.containsKey(type)) {
         throw new StartupException(
-            "grapevine.worker.work-types has %s, which this peer does not know. It knows %s."
+            "grapevine.worker.work-types contains %s, which this peer does not know. Known types: %s."
                 .formatted(type, known.keySet()));
       }
     }

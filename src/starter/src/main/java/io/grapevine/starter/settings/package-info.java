@@ -1,4 +1,4 @@
-/** The settings of a peer, one record for each group, and the check that refuses wrong ones. */
+/** The settings of a peer, as one record per group, and their validation. */
 @NullMarked
 package io.grapevine.starter.settings;
 

@@ -5,9 +5,10 @@ import java.util.function.Predicate;
 /**
  * The settings of a router and of the threads and queues around it.
  *
- * @param topicFilter which topics of other peers are remembered, besides those that this peer has
- *     subscribed to. A peer that publishes without subscribing needs its topics here. Called on the
- *     router's thread: must be quick and pure
+ * @param topicFilter selects the topics for which other peers' subscriptions are tracked, in
+ *     addition to this peer's own topics. It must accept every topic to which this peer publishes
+ *     without subscribing. It is called on the router's thread, so it must be fast and free of side
+ *     effects
  */
 public record GossipConfig(
     MeshSizes mesh,
@@ -18,7 +19,7 @@ public record GossipConfig(
     ScoreConfig score,
     Predicate<String> topicFilter) {
 
-  /** Remembers any topic, within the limit per peer. */
+  /** The default settings, whose topic filter accepts all topics. */
   public static final GossipConfig DEFAULT =
       new GossipConfig(
           MeshSizes.DEFAULT,
@@ -29,12 +30,12 @@ public record GossipConfig(
           ScoreConfig.DEFAULT,
           topic -> true);
 
-  /** The same settings with another size of the meshes. */
+  /** Returns a copy with the given mesh sizes. */
   public GossipConfig withMesh(MeshSizes sizes) {
     return new GossipConfig(sizes, times, limits, rpc, queues, score, topicFilter);
   }
 
-  /** The same settings with another filter of topics. */
+  /** Returns a copy with the given topic filter. */
   public GossipConfig withTopicFilter(Predicate<String> filter) {
     return new GossipConfig(mesh, times, limits, rpc, queues, score, filter);
   }

@@ -1,8 +1,8 @@
 package io.grapevine.libp2p.gossip.config;
 
 /**
- * Limits of lazy gossip and of what the router remembers. Where something is remembered up to a
- * number, the oldest entry is dropped first.
+ * Limits for lazy gossip and for the router's caches. When a cache is full, its oldest entry is
+ * evicted.
  *
  * @param minGossipPeers D_lazy, the minimum number of peers outside the mesh that get IHAVE in each
  *     heartbeat
@@ -13,20 +13,19 @@ package io.grapevine.libp2p.gossip.config;
  * @param maxHistoryBytes the maximum number of bytes of the messages kept for requests
  * @param maxSeen the maximum number of message ids remembered
  * @param maxIhaveMessages the maximum number of IHAVE entries accepted from a peer per heartbeat
- * @param maxIhaveIds the maximum number of ids requested from a peer per heartbeat, and ids in one
- *     IHAVE
+ * @param maxIhaveIds the maximum number of ids requested from a peer per heartbeat, and also the
+ *     maximum number of ids in one IHAVE
  * @param maxIwantServed the maximum number of times that one message is sent to one peer on request
  * @param maxIwantBytes the maximum number of bytes sent to a peer on request per heartbeat
- * @param maxPromises the maximum number of unanswered IWANTs that are watched
- * @param minIdontwantBytes the encoded size from which a message is announced by IDONTWANT
+ * @param maxPromises the maximum number of unanswered IWANTs that are tracked
+ * @param minIdontwantBytes the minimum encoded size of a message for which IDONTWANT is sent
  * @param maxIdontwantIds the maximum number of ids accepted from a peer's IDONTWANT per heartbeat
  * @param idontwantBeats the number of heartbeats for which these ids are remembered
- * @param opportunisticGraftBeats the number of heartbeats between two searches for better mesh
- *     members
+ * @param opportunisticGraftBeats the number of heartbeats between rounds of opportunistic grafting
  * @param maxTopicsPerPeer the maximum number of subscriptions remembered per peer
- * @param maxBackoffs the maximum number of back-offs remembered
- * @param maxValidations the maximum number of messages under validation; a further one is dropped
- *     and not marked seen
+ * @param maxBackoffs the maximum number of backoffs remembered
+ * @param maxValidations the maximum number of messages under validation; additional messages are
+ *     dropped without being marked as seen
  * @param maxValidationBytes the maximum total size of the messages under validation, in bytes
  * @param maxAuthors the maximum number of authors whose sequence numbers are remembered
  * @param maxSlowBeats the number of heartbeats with dropped messages after which a slow peer is
@@ -57,7 +56,10 @@ public record GossipLimits(
 
   private static final long MIB = 1024 * 1024;
 
-  /** The specification's values. It leaves bytes and most sizes open; these are ours. */
+  /**
+   * The specification's values, with our own choices for the byte limits and most cache sizes,
+   * which it does not define.
+   */
   public static final GossipLimits DEFAULT =
       new GossipLimits(
           6, 0.25, 5, 3, 32 * MIB, 131_072, 10, 5000, 3, 4 * MIB, 8192, 4096, 512, 3, 60, 100,

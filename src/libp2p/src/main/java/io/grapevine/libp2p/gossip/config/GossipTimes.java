@@ -7,15 +7,15 @@ import java.time.Duration;
  *
  * @param heartbeat the time between two heartbeats
  * @param heartbeatFirst the time from the start to the first heartbeat
- * @param seenFor how long a message id is remembered, so that a copy is not taken for new
- * @param pruneBackoff how long two peers exchange no GRAFT after a PRUNE
- * @param unsubscribeBackoff how long two peers exchange no GRAFT after one of them has left the
- *     topic
- * @param maxBackoff the longest back-off that a peer may announce; a longer one is shortened
+ * @param seenFor how long a message id is remembered, in order to detect duplicates
+ * @param pruneBackoff how long two peers must wait after a PRUNE before sending each other a GRAFT
+ * @param unsubscribeBackoff how long two peers must wait before a GRAFT after one of them has left
+ *     the topic
+ * @param maxBackoff the longest backoff that a peer may announce; longer values are capped
  * @param graftFloodWindow the time after a PRUNE within which a GRAFT counts twice as misbehaviour
  * @param promiseFor the time after which an unanswered IWANT counts as a broken promise
- * @param ownReplay the age up to which this peer's own messages are sent to new subscribers. This
- *     covers the moment between connecting and knowing each other's topics; zero switches it off
+ * @param ownReplay the maximum age of locally published messages that are sent to new subscribers.
+ *     This covers the gap between connecting and exchanging subscriptions; zero disables it
  */
 public record GossipTimes(
     Duration heartbeat,

@@ -1,7 +1,7 @@
 package io.grapevine.libp2p.gossip.config;
 
 /**
- * How many members the mesh of a topic has.
+ * The size limits of a topic's mesh.
  *
  * @param meshSize D, the size after a heartbeat has filled or trimmed the mesh
  * @param minMeshSize D_lo, the size below which a mesh is filled
@@ -9,7 +9,7 @@ package io.grapevine.libp2p.gossip.config;
  *     GRAFT of an inbound peer
  * @param scoreRetained D_score, the number of members kept for their score when a mesh is trimmed
  * @param minMeshOutbound D_out, the number of members on connections that we dialled. An attacker
- *     who dials us cannot take their places
+ *     who dials us cannot occupy these slots
  */
 public record MeshSizes(
     int meshSize, int minMeshSize, int maxMeshSize, int scoreRetained, int minMeshOutbound) {

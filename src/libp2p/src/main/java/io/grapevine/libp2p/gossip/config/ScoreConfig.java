@@ -20,14 +20,14 @@ import java.time.Duration;
  * @param invalidWeight w4, the weight of the squared count of invalid messages; not positive
  * @param invalidDecay the factor by which the count of invalid messages decays in each interval
  * @param behaviourWeight w7, the weight of the behaviour penalty; not positive
- * @param behaviourThreshold the number of misbehaviours that cost nothing
+ * @param behaviourThreshold the number of misbehaviours that are tolerated without a penalty
  * @param behaviourDecay the factor by which the count of misbehaviours decays in each interval
  * @param decayInterval how often counters decay; in effect a multiple of the heartbeat
  * @param decayToZero the value below which a decaying counter becomes 0
  * @param retainFor how long a bad score outlives the connection
- * @param maxRetain the maximum number of scores kept of disconnected peers; the oldest is dropped
- *     first
- * @param thresholds what a low score leads to
+ * @param maxRetain the maximum number of scores retained for disconnected peers; the oldest is
+ *     dropped first
+ * @param thresholds the scores below which a peer is restricted
  */
 public record ScoreConfig(
     double topicScoreCap,
@@ -46,10 +46,10 @@ public record ScoreConfig(
     ScoreThresholds thresholds) {
 
   /**
-   * P4 (invalid messages) and P7 (GRAFT inside a back-off, broken promises) punish what only a
-   * misbehaving peer does. P2 (first deliveries) is a small credit that tells members that forward
-   * from silent ones: up to 3 for each topic, half of which is gone after 35 intervals. Two invalid
-   * messages outweigh it, and half of the invalid ones are forgotten after 23 intervals.
+   * The default weights. P4 (invalid messages) and P7 (GRAFT during a backoff, broken promises)
+   * only penalise actual misbehaviour. P2 (first deliveries) is a small bonus that favours mesh
+   * members that forward messages over silent ones. It is capped at 3 per topic and has a half-life
+   * of 35 intervals. Two invalid messages outweigh it; their count has a half-life of 23 intervals.
    */
   public static final ScoreConfig DEFAULT =
       new ScoreConfig(

@@ -1,4 +1,4 @@
-package io.grapevine.scraper.worker;
+package io.grapevine.scraper;
 
 import io.grapevine.starter.settings.Bounds;
 import io.grapevine.starter.settings.Matches;
@@ -11,12 +11,12 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 /**
  * Settings of {@code web-scrape}.
  *
- * @param allowedNetworks networks, such as 192.168.0.0/16, or ports, such as 127.0.0.1/32:8080,
- *     from which web-scrape may fetch although they are private or belong to this machine
- * @param contact URL or e-mail address that sites see in the requests, so that their operators can
+ * @param allowedNetworks private or local networks, such as 192.168.0.0/16, or single ports, such
+ *     as 127.0.0.1/32:8080, that web-scrape is allowed to fetch from
+ * @param contact URL or e-mail address sent in the User-Agent header, so that site operators can
  *     reach you
- * @param interval shortest time between two pages that this machine fetches from one site; a site
- *     can ask for more in its robots.txt. 0 sets no limit
+ * @param interval minimum time between two pages that this machine fetches from the same site; a
+ *     site's robots.txt can require a longer one. 0 sets no limit
  * @param robots whether web-scrape obeys the robots.txt of each site
  */
 @ConfigurationProperties("grapevine.web-scrape")
@@ -27,7 +27,7 @@ public record WebScrapeProperties(
         String contact,
     @Bounds(min = 0, max = 300_000) @DefaultValue("1s") Duration interval,
     @DefaultValue("true") boolean robots) {
-  public ScrapeConfig toConfig() {
+  ScrapeConfig toConfig() {
     ScrapeConfig usual = ScrapeConfig.DEFAULT;
     return new ScrapeConfig(
         allowedNetworks,

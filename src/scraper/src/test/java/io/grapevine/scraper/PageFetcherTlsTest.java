@@ -1,4 +1,4 @@
-package io.grapevine.scraper.worker;
+package io.grapevine.scraper;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -97,10 +97,10 @@ class PageFetcherTlsTest {
       assertThat(fetch(trusting, good).body().bytes().length).isEqualTo(2);
       assertThatThrownBy(() -> fetch(trusting, good.replace("good", "evil")))
           .isInstanceOf(WorkFailedException.class)
-          .hasMessageContaining("failed to agree on TLS");
+          .hasMessageContaining("failed the TLS handshake");
       assertThatThrownBy(() -> fetch(usual, good))
           .isInstanceOf(WorkFailedException.class)
-          .hasMessageContaining("failed to agree on TLS");
+          .hasMessageContaining("failed the TLS handshake");
     }
   }
 }

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class FileFolderRoomTest {
+class FileFolderSpaceTest {
   private final FakeDisk disk = new FakeDisk();
   @TempDir Path root;
 
@@ -48,9 +48,9 @@ class FileFolderRoomTest {
     FileFolder.Scope result = disk.open(root).forResultOf(job(1), peer(1), mayUseReserve);
 
     if (fits) {
-      result.allowance().requireRoom(size << 20);
+      result.allowance().requireSpace(size << 20);
     } else {
-      assertThatThrownBy(() -> result.allowance().requireRoom(size << 20))
+      assertThatThrownBy(() -> result.allowance().requireSpace(size << 20))
           .isInstanceOf(DiskFullException.class);
     }
     assertThat(result.allowance().hasRunOut()).isEqualTo(!fits);

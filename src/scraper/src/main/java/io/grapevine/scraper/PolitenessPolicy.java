@@ -1,4 +1,4 @@
-package io.grapevine.scraper.worker;
+package io.grapevine.scraper;
 
 import crawlercommons.robots.SimpleRobotRules;
 import crawlercommons.robots.SimpleRobotRules.RobotRulesMode;
@@ -24,38 +24,49 @@ import java.util.function.Function;
 import org.apache.hc.core5.http.HttpHeaders;
 
 /**
- * What a worker owes to the sites that it fetches from. It obeys their robots.txt (RFC 9309),
- * leaves an interval between two pages of a site, and stays away for as long as a site asks it to.
- * If a site has a limit, it learns a slower {@link AdaptiveRateLimit}. Safe for use by many
- * threads.
+ * Limits this worker's load on the sites that it scrapes. It obeys robots.txt (RFC 9309), enforces
+ * a minimum interval between requests to a site, and honors {@code Retry-After}. If a site
+ * rate-limits the worker, an {@link AdaptiveRateLimit} lowers the request rate. Thread-safe.
  */
 final class PolitenessPolicy {
-  /** Sites address this robot in their robots.txt. */
+  /** The user-agent token that identifies this crawler in robots.txt. */
   static final String ROBOT = "grapevine";
 
-  /** RFC 9309 section 2.4 allows a day. */
-  private static final Duration RULES_LIFE = Duration.ofHours(1);
+  /** How long a robots.txt is cached. RFC 9309 section 2.4 allows up to 24 hours. */
+  private static final Duration RULES_TTL = Duration.ofHours(1);
 
-  /** A site whose robots.txt fails does not want to be visited (RFC 9309 section 2.3.1.4). */
+  /**
+   * How long a site is avoided after its robots.txt returns a server error, which means "disallow
+   * all" (RFC 9309 section 2.3.1.4).
+   */
   private static final Duration DEFERRAL = Duration.ofMinutes(1);
 
-  /** A site that lets no request pass for this time has no limit: it refuses this worker. */
-  private static final Duration MAX_LIMIT = Duration.ofMinutes(10);
+  /**
+   * If a site rejects every request for this duration, it is considered to block this worker rather
+   * than rate-limit it.
+   */
+  private static final Duration MAX_RATE_LIMITED_TIME = Duration.ofMinutes(10);
 
   private static final int MAX_SITES = 1_000;
 
-  /** Bytes of a robots.txt that are read (RFC 9309 section 2.5). */
+  /** Maximum number of bytes read from a robots.txt (RFC 9309 section 2.5). */
   static final int MAX_RULES_SIZE = 500 << 10;
 
-  /** Rules of all sites that are kept; a site can have tens of thousands. */
+  /**
+   * Maximum number of cached robots.txt rules across all sites. A single site can have tens of
+   * thousands.
+   */
   private static final int MAX_RULES = 200_000;
 
   private static final int MAX_WARNINGS = 5;
 
-  /** The client is told of longer waits. */
-  private static final Duration WAIT_TOLD = Duration.ofSeconds(1);
+  /** Waits longer than this are reported to the client as a progress message. */
+  private static final Duration MIN_REPORTED_WAIT = Duration.ofSeconds(1);
 
-  /** Answers to the worker, not about the page: another worker may get the page. */
+  /**
+   * Status codes that mean that the site is rejecting this worker. They say nothing about the page,
+   * so another worker may succeed.
+   */
   private static final Set<Integer> REFUSALS = Set.of(403, 429, 503);
 
   private static final SimpleRobotRules NO_RULES = new SimpleRobotRules(RobotRulesMode.ALLOW_ALL);
@@ -64,14 +75,18 @@ final class PolitenessPolicy {
   private final SiteIntervals intervals = new SiteIntervals(MAX_SITES);
   private final RobotsFile robots;
 
-  /** For backoffs only: a step of the wall clock must not change them. */
+  /** Monotonic clock, so that changes of the wall clock do not affect backoffs. */
   private final InstantSource clock = () -> Instant.EPOCH.plusNanos(System.nanoTime());
 
   private final BoundedMap<String, CompletableFuture<Rules>> rules = new BoundedMap<>(MAX_SITES);
   private final BoundedMap<String, Instant> closedUntil = new BoundedMap<>(MAX_SITES);
 
-  /** Requests are known by the hashes of their URLs, which may be long. */
-  private final BoundedMap<String, AdaptiveRateLimit<Integer>> paces = new BoundedMap<>(MAX_SITES);
+  /**
+   * Rate limit per site. Requests are identified by the hash of their URL, because URLs can be
+   * long.
+   */
+  private final BoundedMap<String, AdaptiveRateLimit<Integer>> rateLimits =
+      new BoundedMap<>(MAX_SITES);
 
   private record Rules(SimpleRobotRules allowed, Instant until) {}
 
@@ -89,13 +104,13 @@ final class PolitenessPolicy {
   /**
    * Waits until this worker may make a request to the site of a URL.
    *
-   * @param visited the sites that gave a permit for this page; a redirect within a site needs no
-   *     other one
-   * @throws WorkFailedException if the site does not allow the request, or not now
+   * @param visited the sites for which this fetch already has a permit; a redirect within a site
+   *     does not need another one
+   * @throws WorkFailedException if the site disallows the request, permanently or temporarily
    */
   void awaitPermit(HttpUrl target, Set<String> visited, WorkContext job)
       throws InterruptedException {
-    checkOpen(target);
+    checkNoBackoff(target);
     String site = target.uri().getRawAuthority();
     SimpleRobotRules allowed = config.robots() ? rules(target).allowed() : NO_RULES;
     if (!allowed.isAllowed(target.toString())) {
@@ -103,26 +118,26 @@ final class PolitenessPolicy {
           "The robots.txt of %s does not allow robots to fetch %s".formatted(site, target));
     }
     Duration delay = Duration.ofMillis(Math.max(0, allowed.getCrawlDelay()));
-    Duration learned = withPace(target, AdaptiveRateLimit::interval);
+    Duration learned = withRateLimit(target, AdaptiveRateLimit::interval);
     Duration interval = Comparables.max(Comparables.max(config.interval(), delay), learned);
     if (!interval.isZero() && visited.add(site)) {
       awaitPermit(target, interval, job);
     }
-    withPace(
+    withRateLimit(
         target,
-        own -> {
-          own.started(target.toString().hashCode(), clock.instant());
-          own.advance(clock.instant());
-          return own;
+        limit -> {
+          limit.started(target.toString().hashCode(), clock.instant());
+          limit.advance(clock.instant());
+          return limit;
         });
   }
 
-  private <T> T withPace(HttpUrl url, Function<AdaptiveRateLimit<Integer>, T> action) {
+  private <T> T withRateLimit(HttpUrl url, Function<AdaptiveRateLimit<Integer>, T> action) {
     String site = url.uri().getRawAuthority();
-    synchronized (paces) {
+    synchronized (rateLimits) {
       AdaptiveRateLimit<Integer> known =
-          paces.computeIfAbsent(site, _ -> new AdaptiveRateLimit<>(config.interval()));
-      paces.putLast(site, known);
+          rateLimits.computeIfAbsent(site, _ -> new AdaptiveRateLimit<>(config.interval()));
+      rateLimits.putLast(site, known);
       return action.apply(known);
     }
   }
@@ -131,23 +146,24 @@ final class PolitenessPolicy {
       throws InterruptedException {
     String site = target.uri().getRawAuthority();
     Duration wait = intervals.reserve(site, interval, clock.instant());
-    if (wait.compareTo(WAIT_TOLD) > 0) {
-      job.progress(0, "waits %s s for its turn at %s".formatted(wait.toSeconds(), target.host()));
+    if (wait.compareTo(MIN_REPORTED_WAIT) > 0) {
+      job.progress(
+          0, "waiting %s s for the rate limit of %s".formatted(wait.toSeconds(), target.host()));
     }
     if (wait.compareTo(SiteIntervals.MAX_WAIT) > 0) {
-      throw WorkFailedException.deferred("the page waits for its turn at " + site)
+      throw WorkFailedException.deferred("waiting for the rate limit of " + site)
           .after(wait.minus(SiteIntervals.MAX_WAIT));
     }
     Thread.sleep(wait);
-    checkOpen(target);
+    checkNoBackoff(target);
   }
 
   /**
-   * Checks whether the site of a URL wants to see this worker.
+   * Checks that no backoff is in effect for the target's site.
    *
-   * @throws WorkFailedException if it has asked for a backoff that is not over
+   * @throws WorkFailedException if a backoff is in effect
    */
-  private void checkOpen(HttpUrl target) {
+  private void checkNoBackoff(HttpUrl target) {
     String site = target.uri().getRawAuthority();
     Instant now = clock.instant();
     Instant until;
@@ -155,11 +171,11 @@ final class PolitenessPolicy {
       until = closedUntil.getOrDefault(site, now);
     }
     if (now.isBefore(until)) {
-      throw WorkFailedException.unreachable(
-              site + " has asked this worker to stay away for a while")
+      throw WorkFailedException.unreachable(site + " has asked this worker to retry later")
           .after(Duration.between(now, until));
     }
-    Duration backoff = Duration.between(now, withPace(target, AdaptiveRateLimit::blockedUntil));
+    Duration backoff =
+        Duration.between(now, withRateLimit(target, AdaptiveRateLimit::blockedUntil));
     if (backoff.isPositive()) {
       throw WorkFailedException.deferred(site + " has asked this worker to slow down")
           .after(backoff);
@@ -167,17 +183,17 @@ final class PolitenessPolicy {
   }
 
   /**
-   * Checks whether the site refuses this worker, and remembers for how long.
+   * Checks whether the site refuses this worker, and records the resulting backoff.
    *
-   * @param seen what the page says, for people
-   * @throws WorkFailedException if it does; another worker may be allowed
+   * @param excerpt the beginning of the page's text, for the error message
+   * @throws WorkFailedException if the site refuses this worker; another worker may be allowed
    */
-  void checkRefusal(FetchedPage page, String seen) {
+  void checkRefusal(FetchedPage page, String excerpt) {
     if (!REFUSALS.contains(page.statusCode())) {
       return;
     }
     Optional<Duration> backoff = retryAfter(page);
-    String wish =
+    String requestedWait =
         backoff.map(time -> " and asked it to wait for " + time.toSeconds() + " s").orElse("");
     throw refusal(
         page,
@@ -185,11 +201,14 @@ final class PolitenessPolicy {
             .formatted(
                 page.address(),
                 page.statusCode(),
-                wish,
-                seen.isEmpty() ? "" : ": \"" + seen + "\""));
+                requestedWait,
+                excerpt.isEmpty() ? "" : ": \"" + excerpt + "\""));
   }
 
-  /** Remembers a refusal. If it is that of a limit, the page only has to wait. */
+  /**
+   * Records a refusal and returns the exception to throw. If the refusal is caused by a rate limit,
+   * the job is only deferred.
+   */
   private WorkFailedException refusal(FetchedPage page, String detail) {
     Optional<Duration> backoff = retryAfter(page);
     if (Responses.isLimit(page.statusCode(), backoff)) {
@@ -197,20 +216,21 @@ final class PolitenessPolicy {
       int request = page.address().toString().hashCode();
       Duration asked = backoff.orElse(null);
       Duration closedFor =
-          withPace(
+          withRateLimit(
               page.address(),
-              own -> {
-                own.refused(request, asked, _ -> true, now);
-                return own.closedFor();
+              limit -> {
+                limit.refused(request, asked, _ -> true, now);
+                return limit.closedFor();
               });
       backoff =
           Optional.of(
-              Duration.between(now, withPace(page.address(), AdaptiveRateLimit::blockedUntil)));
-      if (closedFor.compareTo(MAX_LIMIT) < 0) {
+              Duration.between(
+                  now, withRateLimit(page.address(), AdaptiveRateLimit::blockedUntil)));
+      if (closedFor.compareTo(MAX_RATE_LIMITED_TIME) < 0) {
         return WorkFailedException.deferred(detail).after(backoff.get());
       }
     }
-    backoff.ifPresent(time -> stayAway(page.address(), time));
+    backoff.ifPresent(time -> backOff(page.address(), time));
     WorkFailedException refused = WorkFailedException.unreachable(detail);
     return backoff.map(refused::after).orElse(refused);
   }
@@ -223,13 +243,13 @@ final class PolitenessPolicy {
         .map(backoff -> Comparables.min(backoff, Failure.MAX_RETRY_AFTER));
   }
 
-  private void stayAway(HttpUrl url, Duration backoff) {
+  private void backOff(HttpUrl url, Duration backoff) {
     synchronized (closedUntil) {
       closedUntil.putLast(url.uri().getRawAuthority(), clock.instant().plus(backoff));
     }
   }
 
-  /** The rules of a site. Jobs that need them at the same time wait for one fetch. */
+  /** Returns the site's robots.txt rules. Concurrent callers share a single fetch. */
   private Rules rules(HttpUrl target) throws InterruptedException {
     String origin = target.uri().getScheme() + "://" + target.uri().getRawAuthority();
     CompletableFuture<Rules> found;
@@ -238,7 +258,8 @@ final class PolitenessPolicy {
       if (found == null || isOutdated(found)) {
         CompletableFuture<Rules> fetch = new CompletableFuture<>();
         rules.putLast(origin, fetch);
-        // Not on this job's thread, since the job may be cancelled while others wait.
+        // Fetch on a separate thread, because this job may be cancelled while others wait for the
+        // result.
         Thread.ofVirtual().name("grapevine-robots").start(() -> fetch(origin, fetch));
         found = fetch;
       }
@@ -250,7 +271,8 @@ final class PolitenessPolicy {
         throw WorkFailedException.unreachable(origin + "/robots.txt cannot be read")
             .causedBy(failed);
       }
-      // A new one, since several jobs may have waited.
+      // Create a new exception, because several jobs may be waiting for the same fetch and would
+      // otherwise throw the same instance.
       String detail = cause.failure().detail();
       WorkFailedException again =
           cause.failure().code().isLimit()
@@ -269,22 +291,22 @@ final class PolitenessPolicy {
   private void fetch(String origin, CompletableFuture<Rules> result) {
     try {
       result.complete(read(robots.fetch(HttpUrl.parse(origin + "/robots.txt"))));
-      forgetRules();
+      evictRules();
     } catch (WorkFailedException failed) {
       if (failed.failure().code() == FailureCode.UNREACHABLE || failed.failure().code().isLimit()) {
         result.completeExceptionally(failed);
       } else {
-        // Too many redirects, for example: as if there were no file.
-        result.complete(new Rules(NO_RULES, clock.instant().plus(RULES_LIFE)));
+        // Treat other failures, such as too many redirects, as a missing robots.txt.
+        result.complete(new Rules(NO_RULES, clock.instant().plus(RULES_TTL)));
       }
     } catch (InterruptedException | RuntimeException | Error broken) {
-      // Jobs wait for it, so it has to end in any case.
+      // Always complete the future, because jobs are waiting for it.
       result.completeExceptionally(broken);
     }
   }
 
-  /** Removes the oldest rules while there are too many. */
-  private void forgetRules() {
+  /** Evicts the oldest sites until the number of cached rules is within the limit. */
+  private void evictRules() {
     synchronized (rules) {
       long count = rules.values().stream().mapToLong(PolitenessPolicy::size).sum();
       while (count > MAX_RULES && rules.size() > 1) {
@@ -308,17 +330,17 @@ final class PolitenessPolicy {
               page.body().bytes(),
               page.header(HttpHeaders.CONTENT_TYPE),
               List.of(ROBOT));
-      return new Rules(parsed, clock.instant().plus(RULES_LIFE));
+      return new Rules(parsed, clock.instant().plus(RULES_TTL));
     }
     if (page.statusCode() / 100 == 5 || page.statusCode() == 429) {
       if (!Responses.isLimit(page.statusCode(), retryAfter(page))) {
-        stayAway(page.address(), DEFERRAL);
+        backOff(page.address(), DEFERRAL);
       }
       throw refusal(
           page,
-          "%s answered with status %s, so its site wants no robots now"
+          "%s answered with status %s, so the site is temporarily closed to robots"
               .formatted(page.address(), page.statusCode()));
     }
-    return new Rules(NO_RULES, clock.instant().plus(RULES_LIFE));
+    return new Rules(NO_RULES, clock.instant().plus(RULES_TTL));
   }
 }

@@ -1,4 +1,4 @@
-package io.grapevine.scraper.worker;
+package io.grapevine.scraper;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -25,10 +25,10 @@ import org.apache.hc.core5.http.HttpHeaders;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The response of a target, which is a page or a redirect to one. Any status is valid.
+ * An HTTP response to a page request: either the page or a redirect. It can have any status code.
  *
- * @param address the URL that answered
- * @param headers the values of each header, by its name in any case
+ * @param address the URL that returned this response
+ * @param headers the header values, keyed by case-insensitive name
  * @param body the decompressed body; empty for a redirect, and for anything that is not text
  */
 record FetchedPage(HttpUrl address, int statusCode, Map<String, List<String>> headers, Body body) {
@@ -48,8 +48,8 @@ record FetchedPage(HttpUrl address, int statusCode, Map<String, List<String>> he
    * Reads a response.
    *
    * @param maxSize the maximum size of the body in bytes, both as sent and after decompression
-   * @throws IOException if the connection breaks before the body begins, or the body cannot be
-   *     decompressed
+   * @throws IOException if the connection fails before the first byte of the body, or the body
+   *     cannot be decompressed
    */
   static FetchedPage read(HttpUrl address, ClassicHttpResponse response, int maxSize)
       throws IOException {
@@ -60,7 +60,7 @@ record FetchedPage(HttpUrl address, int statusCode, Map<String, List<String>> he
           .add(header.getValue() == null ? "" : header.getValue().strip());
     }
     FetchedPage head = new FetchedPage(address, response.getCode(), headers, Body.EMPTY);
-    // Some sites give their robots.txt a wrong type, and its rules still apply.
+    // Some sites serve robots.txt with the wrong content type, but its rules still apply.
     boolean mayBeText =
         head.isText()
             || head.header(HttpHeaders.CONTENT_TYPE).isEmpty()
@@ -81,7 +81,7 @@ record FetchedPage(HttpUrl address, int statusCode, Map<String, List<String>> he
     return new FetchedPage(address, response.getCode(), headers, body);
   }
 
-  /** A response without a type counts as HTML if it begins with a tag. */
+  /** A response without a content type is treated as HTML if it starts with a tag. */
   boolean isHtml() {
     String type = header(HttpHeaders.CONTENT_TYPE);
     return type.isEmpty()
@@ -93,7 +93,7 @@ record FetchedPage(HttpUrl address, int statusCode, Map<String, List<String>> he
     return isHtml() || OTHER_TEXT.matcher(header(HttpHeaders.CONTENT_TYPE)).lookingAt();
   }
 
-  /** The character set that the header names; null if it names none that this Java has. */
+  /** Returns the charset from the Content-Type header, or null if it is absent or unsupported. */
   @Nullable Charset charset() {
     Matcher label = CHARSET.matcher(header(HttpHeaders.CONTENT_TYPE));
     return label.find() ? Charset.forName(label.group(1), null) : null;
@@ -109,11 +109,14 @@ record FetchedPage(HttpUrl address, int statusCode, Map<String, List<String>> he
     return headers.getOrDefault(HttpHeaders.LOCATION, List.of()).stream()
         .filter(location -> REDIRECTS.contains(statusCode) && !location.isEmpty())
         .findFirst()
-        .map(FetchedPage::sentText);
+        .map(FetchedPage::decodeHeader);
   }
 
-  /** The text of a header whose bytes were read as ISO 8859-1. Other bytes than UTF-8 are kept. */
-  private static String sentText(String header) {
+  /**
+   * Reinterprets a header as UTF-8, after the HTTP client has decoded it as ISO 8859-1. If it is
+   * not valid UTF-8, its non-ASCII bytes are percent-encoded.
+   */
+  private static String decodeHeader(String header) {
     try {
       return UTF_8.newDecoder().decode(ByteBuffer.wrap(header.getBytes(ISO_8859_1))).toString();
     } catch (CharacterCodingException otherBytes) {

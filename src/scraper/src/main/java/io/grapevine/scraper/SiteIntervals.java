@@ -1,4 +1,4 @@
-package io.grapevine.scraper.worker;
+package io.grapevine.scraper;
 
 import io.grapevine.limits.BoundedMap;
 import io.grapevine.limits.Comparables;
@@ -6,18 +6,21 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * Spaces this machine's requests to each site, in the order of the calls. Safe for use by many
- * threads.
+ * Enforces a minimum interval between this machine's requests to each site, in FIFO order.
+ * Thread-safe.
  */
 final class SiteIntervals {
-  /** How far ahead a request can be reserved. A job that would wait longer gives up its slot. */
+  /**
+   * How far ahead a request can be reserved. A job that would have to wait longer is deferred,
+   * which frees its slot.
+   */
   static final Duration MAX_WAIT = Duration.ofSeconds(3);
 
   /** The earliest time of the next request to each site. */
   private final BoundedMap<String, Instant> next;
 
   /**
-   * @param maxSites the number of sites above which the least recently used one is forgotten
+   * @param maxSites the maximum number of sites tracked; the least recently used one is evicted
    */
   SiteIntervals(int maxSites) {
     next = new BoundedMap<>(maxSites);

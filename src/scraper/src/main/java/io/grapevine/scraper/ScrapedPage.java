@@ -1,4 +1,4 @@
-package io.grapevine.scraper.worker;
+package io.grapevine.scraper;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNullElse;
@@ -23,19 +23,25 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Builds the result of {@code web-scrape} from what jsoup finds in a page. Each part has a limit,
- * and {@code truncated} says whether one was reached.
+ * Builds the result of {@code web-scrape} by parsing a page with jsoup. Each part of the result has
+ * a size limit, and {@code truncated} indicates whether any limit was reached.
  */
 final class ScrapedPage {
-  /** Some tags cost the parser a hundred times their own size in memory. */
+  /**
+   * Maximum number of tags parsed. For some tags the parser needs a hundred times their size in
+   * memory.
+   */
   static final int MAX_TAGS = 250_000;
 
   static final int MAX_TEXT_LENGTH = 200_000;
 
-  /** The maximum total length of all links, and that of all image URLs, in characters. */
+  /**
+   * Maximum total length in characters of all link URLs. The same limit applies separately to image
+   * URLs.
+   */
   static final int MAX_LINKS_LENGTH = 1_000_000;
 
-  /** The maximum number of headings, and that of meta elements. */
+  /** Maximum number of headings. The same limit applies separately to meta elements. */
   static final int MAX_ELEMENTS = 200;
 
   /** The maximum length of any other value, such as the title or a heading. */
@@ -116,13 +122,17 @@ final class ScrapedPage {
       return parse(page, length, supersetOf(declared));
     }
     Document document = parse(page, length, null);
-    // A meta element that is readable as ASCII cannot be UTF-16, whatever it says.
+    // If the meta element was readable as ASCII, the page cannot be UTF-16, even if that element
+    // says it is.
     Charset actual =
         document.charset().name().startsWith("UTF-16") ? UTF_8 : supersetOf(document.charset());
     return actual.equals(document.charset()) ? document : parse(page, length, actual);
   }
 
-  /** A byte order mark overrides the charset. Without either, jsoup looks for a meta element. */
+  /**
+   * Parses the page. A byte order mark overrides the given charset. If there is neither, jsoup
+   * takes the charset from a meta element.
+   */
   private static Document parse(FetchedPage page, int length, @Nullable Charset charset) {
     try {
       return Jsoup.parse(
@@ -138,7 +148,10 @@ final class ScrapedPage {
     return Charset.forName(SUPERSETS.getOrDefault(charset.name(), charset.name()), charset);
   }
 
-  /** Repeated URLs count towards the limit too, since a long base URL makes each one costly. */
+  /**
+   * Duplicate URLs also count towards the limit, because resolving each one against a long base URL
+   * is expensive.
+   */
   private void addUrls(String member, Document document, String tag, String attribute) {
     Set<String> urls = new LinkedHashSet<>();
     long length = 0;
@@ -167,7 +180,7 @@ final class ScrapedPage {
     }
   }
 
-  /** A name may be repeated, as og:image often is, so each has a list of values. */
+  /** Maps each meta name to a list of values, because a name such as og:image can be repeated. */
   private void addMetadata(Document document) {
     ObjectNode metadata = result.putObject("metadata");
     for (Element meta : select(document, "meta[name][content], meta[property][content]")) {

@@ -1,7 +1,8 @@
-package io.grapevine.scraper.worker;
+package io.grapevine.scraper;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
@@ -9,6 +10,7 @@ import io.grapevine.testing.Loopback;
 import io.grapevine.testing.RawServer;
 import io.grapevine.testing.Runners;
 import io.grapevine.work.Runs;
+import io.grapevine.work.TestContext;
 import io.grapevine.work.http.AllowedTarget;
 import io.grapevine.work.http.NameResolver;
 import io.grapevine.work.runner.HandlerCatalog;
@@ -197,7 +199,7 @@ class WebScrapeHandlerTest extends ScrapeFixture {
     Failure failure = failureOf(handler(LOOPBACK, empty, FETCH_TIMEOUT), "http://nowhere.example/");
     assertThat(failure.code()).isEqualTo(FailureCode.UNREACHABLE);
     assertThat(failure.detail())
-        .isEqualTo("the host of http://nowhere.example/ is not known to the name server");
+        .isEqualTo("the host of http://nowhere.example/ was not found in DNS");
   }
 
   @Test
@@ -213,7 +215,7 @@ class WebScrapeHandlerTest extends ScrapeFixture {
         };
     WebScrapeHandler handler = handler(LOOPBACK, hanging, Duration.ofMillis(200));
     assertThat(failureOf(handler, "http://slow.example/").detail())
-        .contains("not resolved in time");
+        .contains("the DNS lookup for", "timed out");
   }
 
   @ParameterizedTest
@@ -264,7 +266,6 @@ class WebScrapeHandlerTest extends ScrapeFixture {
         "null",
         "\"http://example.com/\"",
         "{\"url\": 7}",
-        "{\"url\": \"http://h/\", \"render\": true}",
         "{\"url\": \"\"}",
         "{\"url\": \"ftp://h/\"}",
         "{\"url\": \"http://\"}",
@@ -273,5 +274,31 @@ class WebScrapeHandlerTest extends ScrapeFixture {
       })
   void invalidPayloadIsRefusedByTheSchema(String payload) throws Exception {
     assertThat(new HandlerCatalog(List.of(handler())).check(TYPE, Runs.json(payload))).isNotEmpty();
+  }
+
+  @Test
+  void renderingIsRefusedAsRemoved() throws Exception {
+    String payload = "{\"url\": \"http://h/\", \"render\": true}";
+    assertThat(new HandlerCatalog(List.of(handler())).check(TYPE, Runs.json(payload)))
+        .singleElement()
+        .asString()
+        .contains("render", "has been removed");
+  }
+
+  @Test
+  void storedPayloadThatTurnsRenderingOffStillRuns() throws Exception {
+    String url = serverOf("200 OK", new byte[0]).url("/");
+    TestContext job = TestContext.of("{\"url\": \"%s\", \"render\": false}".formatted(url));
+    assertThatNoException().isThrownBy(() -> handler().run(job));
+  }
+
+  @Test
+  void headerThatControlsTheConnectionIsRefused() throws Exception {
+    RawServer server = serverOf("200 OK", new byte[0]);
+    String payload =
+        "{\"url\": \"%s\", \"headers\": {\"Host\": \"other\"}}".formatted(server.url("/"));
+    assertThat(failureOf(handler(), TestContext.of(payload)).message())
+        .contains("Host cannot be set");
+    assertThat(server.requests()).isEmpty();
   }
 }

@@ -1,4 +1,4 @@
-package io.grapevine.scraper.worker;
+package io.grapevine.scraper;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -85,7 +85,7 @@ class ScrapeFailoverTest {
 
       Job job = finished(id);
       assertThat(job.status()).isEqualTo(JobStatus.SUCCEEDED);
-      assertThat(job.attempts().getFirst().detail()).contains("is not known to");
+      assertThat(job.attempts().getFirst().detail()).contains("was not found in DNS");
       assertThat(job.worker()).isEqualTo(workers.getLast().id());
     } finally {
       web.stop(0);

@@ -1,4 +1,4 @@
-package io.grapevine.scraper.worker;
+package io.grapevine.scraper;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.grapevine.scraper.worker;
+package io.grapevine.scraper;
 
 import io.grapevine.job.Content;
 import io.grapevine.job.WorkType;
@@ -19,23 +19,26 @@ import javax.net.ssl.SSLContext;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Fetches a web page and extracts its content as a {@link ScrapedPage}. Most statuses are results,
- * 404 for example. If this worker cannot reach the site, or the site refuses it with 403, 429 or
- * 503, another worker tries.
+ * Fetches a web page and extracts its content as a {@link ScrapedPage}. Most status codes,
+ * including 404, are returned as results. If this worker cannot reach the site, or the site refuses
+ * it with 403, 429 or 503, another worker tries.
  */
-public final class WebScrapeHandler implements PayloadInspector, AutoCloseable {
+final class WebScrapeHandler implements PayloadInspector, AutoCloseable {
 
-  /** Most runs wait: for a site, or for their turn. */
+  /**
+   * Number of concurrent jobs. They spend most of their time waiting for a response or a rate
+   * limit.
+   */
   static final int CONCURRENCY = 16;
 
-  /** The tree of a page takes about this many times its bytes. */
+  /** Approximate heap size of a parsed page, as a multiple of its size in bytes. */
   private static final int TREE_FACTOR = 12;
 
   /** The name of this work type. */
-  public static final WorkType TYPE = new WorkType("web-scrape");
+  static final WorkType TYPE = new WorkType("web-scrape");
 
-  /** Characters of a page with which a site refused. */
-  private static final int MAX_SEEN_LENGTH = 200;
+  /** Maximum number of characters of a refusal page that are quoted in the error message. */
+  private static final int MAX_EXCERPT_LENGTH = 200;
 
   private static final String SCHEMA =
       """
@@ -64,11 +67,11 @@ public final class WebScrapeHandler implements PayloadInspector, AutoCloseable {
               "maxLength": 8192,
               "pattern": "^[\\t -~]*$",
               "not": {"const": "***"},
-              "errorMessage": {"not": "is the hidden value of an earlier job; enter the real one"}
+              "errorMessage": {"not": "is a masked value from an earlier job; enter the real value"}
             }
           },
           "maxBytes": {
-            "description": "Bytes of the page that are read; the rest is cut off. The default is 5 MiB.",
+            "description": "Maximum number of bytes to read; a longer page is truncated. The default is 5 MiB.",
             "type": "integer",
             "minimum": 1,
             "maximum": 20971520
@@ -88,16 +91,17 @@ public final class WebScrapeHandler implements PayloadInspector, AutoCloseable {
   private final boolean isEnabled;
 
   /**
-   * Bodies are on the heap. The slots limit those of the usual size, and this limits the others.
+   * Limits the heap used by jobs that raise {@code maxBytes} above the default. Memory for other
+   * jobs is bounded by the number of slots.
    */
   private final HeapBudget largeBodies = HeapBudget.ofHeap(8);
 
   /**
    * @param tls the TLS context for https targets, usually the platform's default
-   * @param own the present addresses of this machine, which are refused
+   * @param own supplies this machine's current addresses, which must not be fetched
    * @param isEnabled whether this machine's worker offers the type
    */
-  public WebScrapeHandler(
+  WebScrapeHandler(
       ScrapeConfig config,
       NameResolver resolver,
       SSLContext tls,
@@ -146,11 +150,11 @@ public final class WebScrapeHandler implements PayloadInspector, AutoCloseable {
           .uri()
           .getRawAuthority();
     } catch (WorkFailedException malformed) {
-      return ""; // The worker tells the client what is wrong with the URL.
+      return ""; // The worker reports the invalid URL when the job runs.
     }
   }
 
-  /** A site can take a credential in a header of any name, so all values count as secret. */
+  /** Treats all header values as secret, because any header could carry a credential. */
   @Override
   public Set<String> secrets() {
     return Set.of("headers");
@@ -174,8 +178,8 @@ public final class WebScrapeHandler implements PayloadInspector, AutoCloseable {
     try (var _ = HeapBudget.PARSING.await(size > Bytes.MAX_PIECE ? TREE_FACTOR * size : 0)) {
       read = ScrapedPage.read(request.url(), page);
     }
-    String seen = read.path("title").asString() + " " + read.path("text").asString();
-    fetcher.checkRefusal(page, WellFormedText.shortened(seen.strip(), MAX_SEEN_LENGTH));
+    String excerpt = read.path("title").asString() + " " + read.path("text").asString();
+    fetcher.checkRefusal(page, WellFormedText.shortened(excerpt.strip(), MAX_EXCERPT_LENGTH));
     return WorkResult.json(read);
   }
 

@@ -1,4 +1,4 @@
-package io.grapevine.scraper.worker;
+package io.grapevine.scraper;
 
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -10,19 +10,22 @@ import java.util.zip.GZIPInputStream;
  * The bytes of a page, up to a limit.
  *
  * @param bytes the content, which must not be changed
- * @param truncated whether the stream broke, or was longer than the limit
+ * @param truncated whether reading stopped early, because of an I/O error or the size limit
  */
 @SuppressWarnings("ArrayRecordComponent") // Bodies are never compared.
 record Body(byte[] bytes, boolean truncated) {
   static final Body EMPTY = new Body(new byte[0], false);
 
-  /** The JDK recurses for each empty member of a gzip stream, so many would overflow the stack. */
+  /**
+   * The maximum number of empty members in a gzip stream. The JDK recurses for each one, so too
+   * many would overflow the stack.
+   */
   private static final int MAX_EMPTY_GZIP_MEMBERS = 100;
 
   /**
-   * Reads a stream until it ends, breaks or reaches the limit.
+   * Reads a stream until it ends, fails or reaches {@code maxSize} bytes.
    *
-   * @throws IOException if the stream breaks before its first byte
+   * @throws IOException if reading fails before the first byte
    */
   static Body read(InputStream in, int maxSize) throws IOException {
     var kept = new ByteArrayOutputStream();

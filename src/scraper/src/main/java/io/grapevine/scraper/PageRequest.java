@@ -1,4 +1,4 @@
-package io.grapevine.scraper.worker;
+package io.grapevine.scraper;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import io.grapevine.work.WorkFailedException;
@@ -11,18 +11,21 @@ import org.apache.hc.core5.http.HttpRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client asks of {@code web-scrape}.
+ * The payload of a {@code web-scrape} job.
  *
- * @param headers the headers of the request, in place of the usual ones
- * @param maxBytes the maximum size in bytes of the page; the rest is cut off
+ * @param headers request headers, which override the defaults
+ * @param maxBytes the maximum page size in bytes; a longer page is truncated
  */
-@JsonIgnoreProperties("render") // The schema still accepts false for it.
+@JsonIgnoreProperties("render") // Removed option; the schema still accepts false.
 record PageRequest(String url, @Nullable Map<String, String> headers, @Nullable Integer maxBytes) {
-  /** Headers that reveal nothing, in lower case. Others may be secret, such as cookies. */
+  /**
+   * Lower-case names of the headers that are safe to send to any site. Other headers, such as
+   * cookies, may contain secrets.
+   */
   private static final Set<String> HEADERS_FOR_ALL_SITES =
       Set.of("user-agent", "accept", "accept-language");
 
-  /** Headers that describe the connection, which is the worker's. */
+  /** Headers that control the connection or transfer, which clients may not set. */
   private static final Set<String> RESERVED =
       Set.of(
           "host",
@@ -42,10 +45,10 @@ record PageRequest(String url, @Nullable Map<String, String> headers, @Nullable 
   }
 
   /**
-   * Sets the client's headers. Those that may be secret, such as cookies, are not sent after a
-   * redirect to another site.
+   * Sets the client's headers. Headers that may contain secrets, such as cookies, are not sent
+   * after a redirect to another site.
    *
-   * @throws WorkFailedException (permanent) if a header is not the client's to set
+   * @throws WorkFailedException (permanent) if a header is reserved
    */
   void setHeaders(HttpUrl target, HttpRequest request) {
     HttpUrl origin = HttpUrl.parse(url);

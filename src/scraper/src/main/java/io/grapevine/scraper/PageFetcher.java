@@ -1,4 +1,4 @@
-package io.grapevine.scraper.worker;
+package io.grapevine.scraper;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
@@ -28,9 +28,9 @@ import org.apache.hc.client5.http.classic.methods.HttpUriRequestBase;
 import org.apache.hc.core5.http.HttpHeaders;
 
 /**
- * Fetches a page. {@link TargetAddresses} checks each target, also one that a redirect names. An
- * invalid URL or page is a permanent failure. A target that this worker cannot reach or must not
- * fetch may be available to another worker.
+ * Fetches a page. {@link TargetAddresses} checks every target, including redirect targets. An
+ * invalid URL or page is a permanent failure. If this worker cannot reach a target or is not
+ * allowed to fetch it, another worker may try.
  */
 final class PageFetcher implements AutoCloseable {
   private static final int MAX_REDIRECTS = 20;
@@ -40,7 +40,7 @@ final class PageFetcher implements AutoCloseable {
 
   private static final int MAX_ROBOTS_REDIRECTS = 5;
 
-  /** What browsers send; some servers refuse other values. */
+  /** The Accept header that browsers send. Some servers reject other values. */
   private static final String ACCEPT =
       "text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8";
 
@@ -60,7 +60,7 @@ final class PageFetcher implements AutoCloseable {
         new TargetAddresses(
             new TargetPolicy(config.allowedTargets(), own),
             resolver,
-            "To allow it, set grapevine.web-scrape.allowed-networks at the worker.");
+            "To allow it, set grapevine.web-scrape.allowed-networks on the worker.");
 
     this.client = new BoundedHttpClient(tls, CONNECT_TIMEOUT, WebScrapeHandler.CONCURRENCY);
     this.politeness = new PolitenessPolicy(config.politeness(), this::robots);
@@ -73,7 +73,7 @@ final class PageFetcher implements AutoCloseable {
    * Fetches a page, following redirects as browsers do. Waits until this worker may make a request
    * to the site.
    *
-   * @throws WorkFailedException if that fails
+   * @throws WorkFailedException if the page cannot be fetched
    */
   FetchedPage fetch(PageRequest request, WorkContext job) throws InterruptedException {
     Set<String> visited = new HashSet<>();
@@ -117,11 +117,11 @@ final class PageFetcher implements AutoCloseable {
   /**
    * Checks whether the site refuses this worker.
    *
-   * @param seen what the page says, for people
-   * @throws WorkFailedException if it does; another worker may be allowed
+   * @param excerpt the beginning of the page's text, for the error message
+   * @throws WorkFailedException if the site refuses this worker; another worker may be allowed
    */
-  void checkRefusal(FetchedPage page, String seen) {
-    politeness.checkRefusal(page, seen);
+  void checkRefusal(FetchedPage page, String excerpt) {
+    politeness.checkRefusal(page, excerpt);
   }
 
   /** The target of an HTTP redirect; empty for other responses. */
@@ -130,11 +130,11 @@ final class PageFetcher implements AutoCloseable {
       return page.redirect().map(page.address()::resolve);
     } catch (WorkFailedException noPage) {
       throw WorkFailedException.badInput(
-          "%s redirects elsewhere: %s".formatted(page.address(), noPage.getMessage()));
+          "%s redirects to an invalid URL: %s".formatted(page.address(), noPage.getMessage()));
     }
   }
 
-  /** Makes one request to one URL; every request of a fetch goes through here. */
+  /** Sends a single GET request. All requests, including redirects, go through this method. */
   private FetchedPage get(HttpUrl target, PageRequest page, long deadline)
       throws InterruptedException {
     List<InetAddress> allowed = addresses.of(target.host(), target.port(), target, deadline);
@@ -147,12 +147,14 @@ final class PageFetcher implements AutoCloseable {
 
     int maxSize = page.maxSize(config);
     Duration time = Duration.ofNanos(Math.max(1, deadline - System.nanoTime()));
-    // Some responses never end, so this keeps what has arrived shortly before the timeout.
-    Duration patience = time.multipliedBy(9).dividedBy(10);
-    long cutAt = System.nanoTime() + patience.toNanos();
+    // Some responses never end. Cancel shortly before the timeout, and keep the bytes received so
+    // far.
+    Duration softTimeout = time.multipliedBy(9).dividedBy(10);
+    long cutAt = System.nanoTime() + softTimeout.toNanos();
     CompletableFuture<Void> cut = new CompletableFuture<>();
     var _ =
-        cut.completeOnTimeout(null, patience.toNanos(), NANOSECONDS).thenRunAsync(request::cancel);
+        cut.completeOnTimeout(null, softTimeout.toNanos(), NANOSECONDS)
+            .thenRunAsync(request::cancel);
     try {
       return client.exchange(
           target, allowed, request, time, response -> FetchedPage.read(target, response, maxSize));
@@ -165,16 +167,17 @@ final class PageFetcher implements AutoCloseable {
 
   private WorkFailedException late(HttpUrl target) {
     return WorkFailedException.unreachable(
-        "%s was not complete within %s".formatted(target, config.fetchTimeout()));
+        "%s did not finish loading within %s".formatted(target, config.fetchTimeout()));
   }
 
   private WorkFailedException failed(HttpUrl target, IOException broken) {
     String why =
         switch (broken) {
-          case ConnectTimeoutException late -> "accepted no connection within " + CONNECT_TIMEOUT;
+          case ConnectTimeoutException late ->
+              "did not accept a connection within " + CONNECT_TIMEOUT;
           case ConnectException refused -> "accepts no connections";
           case NoRouteToHostException lost -> "cannot be reached";
-          case SSLException tls -> "failed to agree on TLS: " + tls.getMessage();
+          case SSLException tls -> "failed the TLS handshake: " + tls.getMessage();
           default ->
               "could not be read: "
                   + WellFormedText.shortened(

@@ -1,4 +1,4 @@
-package io.grapevine.scraper.worker;
+package io.grapevine.scraper;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -155,7 +155,7 @@ class HostileTargetTest extends ScrapeFixture {
     WebScrapeHandler handler = handler(LOOPBACK, NameResolver.system(), Duration.ofMillis(400));
     Failure failure = failureOf(handler, server.url("/"));
     if (!start.endsWith("chunked\r\n\r\n")) {
-      assertThat(failure.detail()).contains("not complete within PT0.4S");
+      assertThat(failure.detail()).contains("did not finish loading within PT0.4S");
     }
     assertThat(server.disconnected().await(10, TimeUnit.SECONDS)).isTrue();
   }
@@ -191,7 +191,7 @@ class HostileTargetTest extends ScrapeFixture {
     try (ServerSocket silent = new ServerSocket(0, 5, InetAddress.ofLiteral("127.0.0.1"))) {
       WebScrapeHandler handler = handler(LOOPBACK, NameResolver.system(), Duration.ofMillis(400));
       assertThat(failureOf(handler, "https://127.0.0.1:" + silent.getLocalPort() + "/").detail())
-          .contains("not complete within");
+          .contains("did not finish loading within");
     }
   }
 
@@ -209,7 +209,7 @@ class HostileTargetTest extends ScrapeFixture {
                 }
               });
       assertThat(failureOf(handler(), "https://127.0.0.1:" + rude.getLocalPort() + "/").detail())
-          .contains("failed to agree on TLS");
+          .contains("failed the TLS handshake");
     }
   }
 
