@@ -97,6 +97,7 @@ nav:
       - explanation/guarantees.md
       - explanation/upgrades.md
       - explanation/architecture.md
+      - explanation/rationale.md
       - explanation/security.md
       - explanation/comparison.md
       - explanation/issue-507.md
@@ -113,6 +114,7 @@ nav:
           - reference/meters.md
           - reference/access.md
           - reference/limits.md
+          - reference/failures.md
           - reference/helm-chart.md
           - reference/threats.md
           - reference/wire-protocol.md
@@ -128,6 +130,7 @@ nav:
       - develop/tests.md
       - develop/simulations.md
       - develop/benchmarks.md
+      - develop/compatibility.md
       - develop/releasing.md
       - The libp2p stack:
           - develop/libp2p.md
