@@ -154,7 +154,7 @@ def join():
     with pc.firewall(input=NEW_CONNECTIONS):
         guest.fails_to_join(pc.invite(), "a firewall blocks.*incoming TCP port 4001")
     assert "The inviting machine is reachable now" in guest.cli("doctor")
-    guest.fails_to_join(used, "already been used.*Run invite again")
+    guest.fails_to_join(used, "already been used.*Run grapevine invite again")
     guest.start()
     guest.finds("ERROR join .*already been used")
     guest.process.kill()
@@ -216,7 +216,7 @@ def clock():
         pc.reaches(laptop, "DIRECT")
         pc.finds(r"WARNING clock The clock of this machine is 172\d+ s ahead.*NTP\) here")
         laptop.finds(r"WARNING clock The clock of pc .*NTP\) there")
-        guest.fails_to_join(line, "no longer valid.*Run invite again")
+        guest.fails_to_join(line, "no longer valid.*Run grapevine invite again")
     finally:
         del pc.program
         pc.restart()

@@ -61,7 +61,7 @@ public record FailedJoin(Path data) {
       // The saved message describes the problem in its first sentence, and the remedy in the rest.
       String[] parts = failure.split("(?<=[.]) ", 2);
       return Finding.error(
-          "join", lead + parts[0], parts.length > 1 ? parts[1] : "Run invite again.");
+          "join", lead + parts[0], parts.length > 1 ? parts[1] : "Run grapevine invite again.");
     }
     Diagnosis found = Diagnosis.of("the inviting machine", missed);
     String advice =

@@ -200,12 +200,12 @@ public final class FileFolder implements AutoCloseable {
   }
 
   /**
-   * Returns the scope for the result that a worker sends for one of this requester's jobs. It does
-   * not need to be closed, and normally does not use the disk's reserve.
+   * Returns the scope for the result that a worker sends for one of this requester's jobs. The
+   * scope need not be closed.
    *
-   * @param mayUseReserve whether the result may use half of the reserve if evicting finished jobs
-   *     could never free enough space. Without this, the payloads of waiting jobs could fill the
-   *     disk and leave no room for those jobs' results
+   * @param mayUseReserve if true, the result may use up to half of the reserved disk space as a
+   *     last resort, when evicting finished jobs would not free enough. Otherwise the payloads of
+   *     waiting jobs could fill the disk and leave no space for their results
    */
   public Scope forResultOf(JobId job, PeerId worker, boolean mayUseReserve) {
     return new Scope(new JobOwner(job, root, worker), root, quota.allowResult(mayUseReserve));

@@ -112,7 +112,7 @@ final class GossipPublisher {
       recipients += context.network().gossip().publish(topic, message);
       subscribers += context.network().gossip().subscribers(topic).size();
     } catch (IllegalStateException failure) {
-      LOG.warn("An offer of {} could not be published", offer.type(), failure);
+      LOG.warn("Could not publish an offer for work type {}", offer.type(), failure);
     }
     context
         .events()

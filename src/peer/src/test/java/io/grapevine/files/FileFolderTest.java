@@ -220,7 +220,7 @@ class FileFolderTest {
   void foreignFileThatGrowsWhileItIsHashedIsRefused() {
     assertThatIOException()
         .isThrownBy(() -> ForeignFile.read(Path.of("/proc/version")))
-        .withMessageContaining("/proc/version has changed");
+        .withMessageContaining("/proc/version changed");
   }
 
   @Test

@@ -52,7 +52,7 @@ public final class MemberList {
 
   /**
    * The maximum total size of the statements of one term, in bytes. Half is reserved for removals;
-   * the rest has room for 380 admissions.
+   * the rest can hold 380 admissions.
    */
   public static final int MAX_TERM_BYTES = 128 << 10;
 

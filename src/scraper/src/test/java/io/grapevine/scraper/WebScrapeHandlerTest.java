@@ -297,7 +297,7 @@ class WebScrapeHandlerTest extends ScrapeFixture {
     RawServer server = serverOf("200 OK", new byte[0]);
     String payload =
         "{\"url\": \"%s\", \"headers\": {\"Host\": \"other\"}}".formatted(server.url("/"));
-    assertThat(failureOf(handler(), TestContext.of(payload)).message())
+    assertThat(failureOf(handler(), TestContext.of(payload)).detail())
         .contains("Host cannot be set");
     assertThat(server.requests()).isEmpty();
   }

@@ -174,7 +174,7 @@ public enum GrapevineMeter {
   BUFFERS_LIMIT("bytes", GAUGE, "Limit for the buffers of all connections"),
   GOSSIP_QUEUED(
       "bytes", GAUGE, "Size of the gossip queued for sending, counted once per recipient"),
-  GOSSIP_QUEUED_LIMIT("bytes", GAUGE, "Limit for the gossip queued for sending"),
+  GOSSIP_QUEUED_LIMIT("bytes", GAUGE, "Maximum size of the gossip queued for sending"),
   GOSSIP(
       COUNTER, "Gossip messages received, accepted, sent or dropped (by reason)", "topic", "kind"),
   STREAMS_MALFORMED(COUNTER, "Streams closed because of a malformed message", "protocol"),

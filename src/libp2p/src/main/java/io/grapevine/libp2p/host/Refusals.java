@@ -77,7 +77,7 @@ final class Refusals {
       Object cause = line.detail() instanceof LimitReached e ? e.getMessage() : line.detail();
       LOG.atLevel(level(line.reason()))
           .log(
-              "Refused {} times within {} s ({}): {}",
+              "This peer refused {} connections, dials or streams in the last {} s ({}): {}",
               line.count(),
               line.within().toSeconds(),
               line.reason(),

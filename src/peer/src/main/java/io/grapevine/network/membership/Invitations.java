@@ -72,7 +72,7 @@ final class Invitations {
         .orElseThrow(
             () ->
                 new MembershipException(
-                    "The pool %s already exists. To see its invitation again, run invite with the pool's current rights on the machine that created it. To change its rights, use grapevine allow."
+                    "The pool %s already exists. To see its invitation again, run grapevine invite with the pool's current rights on the machine that created it. To change its rights, use grapevine allow."
                         .formatted(rights.pool())));
   }
 

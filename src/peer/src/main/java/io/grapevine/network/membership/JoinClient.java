@@ -141,8 +141,8 @@ public final class JoinClient {
       throws MembershipException, DialException {
     if (invitation.inviter().equals(identity.peerId())) {
       throw new MembershipException(
-          "This machine created the invitation, or has a copy of its data. Run serve --join on the"
-              + " new machine, in a folder of its own.");
+          "This machine created the invitation, or has a copy of its data. Run grapevine serve"
+              + " --join on the new machine, in a folder of its own.");
     }
     Digest proof = Invitations.proof(Digest.of(ticket.secret().toBytes()), identity.peerId());
     Request request =
@@ -168,7 +168,7 @@ public final class JoinClient {
     if (answer == null) {
       throw new MembershipException(
           ("The address of the inviting machine has changed, or that machine is now in a different"
-                  + " network (%s). Run invite again.")
+                  + " network (%s). Run grapevine invite again.")
               .formatted(failure));
     }
     return answer;
@@ -201,14 +201,14 @@ public final class JoinClient {
         switch (answer.getVerdict()) {
           case MEMBER_VERDICT_ADMITTED -> null;
           case MEMBER_VERDICT_INVITATION_USED ->
-              "The invitation has already been used. Run invite again: each machine needs its own"
-                  + " invitation. If you did not use it, run members on the inviting machine and"
-                  + " remove the unknown member.";
+              "The invitation has already been used. Run grapevine invite again: each machine needs"
+                  + " its own invitation. If you did not use it, run members on the inviting"
+                  + " machine and remove the unknown member.";
           case MEMBER_VERDICT_INVITATION_EXPIRED ->
               "The invitation is no longer valid. Invitations expire after a day, or when a"
-                  + " machine is removed. Run invite again.";
+                  + " machine is removed. Run grapevine invite again.";
           case MEMBER_VERDICT_NO_MEMBER ->
-              "The pool that this invitation is for was removed. Run invite --pool again.";
+              "This invitation's pool was removed. Run grapevine invite --pool again.";
           default ->
               "The inviting machine cannot store another member. Check its log for the reason.";
         };
@@ -224,7 +224,7 @@ public final class JoinClient {
       return list;
     } catch (MalformedException wrong) {
       throw new MembershipException(
-          "The inviting machine sent an invalid response: %s. Run invite again."
+          "The inviting machine sent an invalid response: %s. Run grapevine invite again."
               .formatted(wrong.getMessage()));
     }
   }

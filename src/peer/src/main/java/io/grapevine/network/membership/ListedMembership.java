@@ -367,7 +367,7 @@ abstract sealed class ListedMembership implements Membership
     if (list.isForeign(statements)) {
       LOG.atLevel(loggedForeign ? Level.DEBUG : Level.WARN)
           .log(
-              "{} has this network's key but a different member list. Run invite on an"
+              "{} has this network's key but a different member list. Run grapevine invite on an"
                   + " administrator of the list that you want to keep, and serve --join on the"
                   + " other machines.",
               label(sender));
@@ -464,8 +464,8 @@ abstract sealed class ListedMembership implements Membership
   private void warnIfRemoved() {
     if (isRemoved()) {
       LOG.warn(
-          "This machine was removed from its network. To rejoin, run invite on an administrator,"
-              + " and serve --join here.");
+          "This machine was removed from its network. To rejoin, run grapevine invite on an"
+              + " administrator, and serve --join here.");
     }
   }
 

@@ -67,7 +67,7 @@ public final class SqlResultStore implements ResultStore {
             return Optional.of(mapper.mapRow(row, number));
           } catch (RuntimeException damaged) {
             LOG.error(
-                "A worker's result is damaged in the store {}: {} Check the store's disk.",
+                "A worker's result is damaged in the store {}. Check the store's disk. Cause: {}",
                 database.name(),
                 StoreException.reason(damaged));
             return Optional.empty();

@@ -210,7 +210,10 @@ public final class GroupWriter implements AutoCloseable {
     return queue.lag().compareTo(SLOW_COMMIT) >= 0 || health().fault() == StoreFault.SLOW;
   }
 
-  /** Submits a write that starts new work. It may fill only part of the queue. */
+  /**
+   * Submits a write that starts new work. Such writes are rejected before the queue is full, to
+   * leave capacity for jobs that were already accepted.
+   */
   public CompletableFuture<Void> submitNew(Write write, long bytes) {
     return submit(write, bytes, SHARE_OF_NEW_WORK, Duration.ZERO);
   }

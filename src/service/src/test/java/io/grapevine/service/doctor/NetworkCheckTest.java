@@ -174,9 +174,10 @@ class NetworkCheckTest {
     Machine nas = new Machine("nas");
 
     new FailedJoin(folder)
-        .record("The invitation has already been used. Run invite again.", List.of());
+        .record("The invitation has already been used. Run grapevine invite again.", List.of());
     nas.finds(
-        "This machine could not join. The invitation has already been used. Run invite again.");
+        "This machine could not join. The invitation has already been used. Run grapevine invite"
+            + " again.");
 
     new Machine("pc");
     await().atMost(PATIENCE).until(() -> nas.faults().isEmpty());
