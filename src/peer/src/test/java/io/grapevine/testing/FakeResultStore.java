@@ -1,5 +1,6 @@
 package io.grapevine.testing;
 
+import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.store.ResultStore;
 import io.grapevine.job.Content;
 import io.grapevine.worker.Assignment;
@@ -13,9 +14,19 @@ import java.util.concurrent.CompletableFuture;
 /** Results in a map. */
 public final class FakeResultStore implements ResultStore {
   private final Map<StoredResult, Content> results = new HashMap<>();
+  private boolean failsToRecall;
+
+  /** Makes {@link #recall} fail from now on. */
+  public synchronized FakeResultStore failingToRecall() {
+    failsToRecall = true;
+    return this;
+  }
 
   @Override
   public synchronized CompletableFuture<List<StoredResult>> recall() {
+    if (failsToRecall) {
+      return CompletableFuture.failedFuture(new StoreAccessException("the disk cannot be read"));
+    }
     return CompletableFuture.completedFuture(List.copyOf(results.keySet()));
   }
 

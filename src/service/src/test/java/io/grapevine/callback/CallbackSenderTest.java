@@ -12,6 +12,7 @@ import static org.awaitility.Awaitility.await;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.CallbackStatus.State;
+import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.storage.jobs.JobStores;
 import io.grapevine.storage.jobs.SqlJobStore;
@@ -60,6 +61,7 @@ class CallbackSenderTest {
   private SqlJobStore store;
   private WebhookReceiver receiver;
   private CallbackSender sender;
+  private volatile boolean isSigningBroken;
 
   @BeforeEach
   void open() throws Exception {
@@ -159,6 +161,49 @@ class CallbackSenderTest {
     receiver.answer(200);
     restartAfter(CallbackSender.CLAIM_TIME);
 
+    assertThat(awaitStatus(1, status -> status.state() == State.DELIVERED).attempts()).isEqualTo(2);
+  }
+
+  @Test
+  void callbackOfADamagedJobIsGivenUpWithoutARequest() throws Exception {
+    sender.close();
+    finish(1, receiver.url());
+    change("UPDATE jobs SET history = 'damaged'");
+
+    restartAfter(Duration.ZERO);
+
+    await().atMost(PATIENCE).until(() -> sender.attemptsEndingAs(State.GIVEN_UP) == 1);
+    assertThat(storageOf(store).callbacks().pendingByClient()).isEmpty();
+    assertThat(receiver.requests()).isEmpty();
+  }
+
+  @Test
+  void callbackWhoseJobCannotBeReadIsRepeatedWhenItsClaimExpires() throws Exception {
+    sender.close();
+    finish(1, receiver.url());
+    Job job = store.find(job(1)).orElseThrow();
+    change("ALTER TABLE submissions RENAME TO hidden");
+
+    restartAfter(Duration.ZERO);
+    await().atMost(PATIENCE).until(() -> store.callbackStatus(job).orElseThrow().attempts() == 1);
+    sender.close();
+
+    assertThat(store.callbackStatus(job).orElseThrow().lastError()).isNull();
+    change("ALTER TABLE hidden RENAME TO submissions");
+    restartAfter(CallbackSender.CLAIM_TIME);
+    awaitStatus(1, status -> status.state() == State.DELIVERED);
+  }
+
+  @Test
+  void callbackThatHitsABugCountsAsFailedAndIsRepeated() throws Exception {
+    isSigningBroken = true;
+    finish(1, receiver.url());
+
+    assertThat(awaitStatus(1, status -> status.lastError() != null).lastError())
+        .startsWith("The peer could not send the request.");
+
+    isSigningBroken = false;
+    restartAfter(Duration.ofMinutes(1));
     assertThat(awaitStatus(1, status -> status.state() == State.DELIVERED).attempts()).isEqualTo(2);
   }
 
@@ -272,10 +317,21 @@ class CallbackSenderTest {
   private CallbackSender startSender() throws Exception {
     TargetPolicy policy = new TargetPolicy(List.of(AllowedTarget.parse("127.0.0.1/32")), Set::of);
     WebhookClient webhooks =
-        new WebhookClient(policy, this::resolve, SSLContext.getDefault(), _ -> SECRET, clock);
+        new WebhookClient(policy, this::resolve, SSLContext.getDefault(), _ -> secret(), clock);
     CallbackSender started = new CallbackSender(storageOf(store).callbacks(), webhooks, clock);
     started.start();
     return started;
+  }
+
+  private String secret() {
+    if (isSigningBroken) {
+      throw new IllegalStateException("broken on purpose");
+    }
+    return SECRET;
+  }
+
+  private void change(String sql) {
+    database.writer().submit(rows -> rows.execute(TestSql.of(rows, sql))).join();
   }
 
   private List<InetAddress> resolve(String host) throws UnknownHostException {

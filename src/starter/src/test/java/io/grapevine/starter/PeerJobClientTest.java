@@ -171,6 +171,21 @@ class PeerJobClientTest {
   }
 
   @Test
+  void retryOfASucceededOrUnknownJobIsRefused() throws Exception {
+    JobId id = jobs.submit("echo", 1);
+    var _ = jobs.await(id, PATIENCE);
+
+    assertThatThrownBy(() -> jobs.retry(id))
+        .isInstanceOfSatisfying(
+            JobRejectedException.class,
+            refused -> assertThat(refused.reason()).isEqualTo(JobRejectedException.Reason.INVALID))
+        .hasMessageContaining("The job is SUCCEEDED");
+    assertThatThrownBy(() -> jobs.retry(JobId.of("00000000-0000-7000-8000-000000000001")))
+        .isInstanceOf(NoSuchElementException.class)
+        .hasMessageContaining("The store has no job");
+  }
+
+  @Test
   void selectionListsAndCancelsMoreThanAPage() {
     JobId other = jobs.submit("unserved", 0);
     List<JobId> ids =

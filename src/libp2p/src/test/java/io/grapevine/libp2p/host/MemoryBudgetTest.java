@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class MemoryBudgetTest {
   private static final String STALL = "/test/stall/1";
+  private static final int KIB = 1 << 10;
   private static final int MIB = 1 << 20;
   private static final int GREEDY = 4;
 
@@ -69,6 +70,35 @@ class MemoryBudgetTest {
   }
 
   @Test
+  void largestStreamOfTheGreediestPeerIsResetWhenTheBudgetIsNearlyUsedUp() throws Exception {
+    var memory = new ResourceLimits.Memory(512 * KIB, 512 * KIB, MIB);
+    ResourceLimits tight = Records.with(ResourceLimits.DEFAULT, Map.of("memory", memory));
+    HostConfig config = Records.with(HostConfig.DEFAULT, Map.of("limits", tight));
+    Host server = hosts.start(builder -> builder.config(config));
+    server.register(
+        new ProtocolBinding(
+            STALL,
+            1000,
+            stream -> {
+              stream.output().write(0);
+              stream.output().flush();
+              stall(stream);
+            }));
+    // Each peer takes just under half of what is left, which is within its fair share.
+    sendFromNewPeer(server, 16 * KIB, 224 * KIB);
+    await().until(() -> server.resources().bufferedBytes() == 240 * KIB);
+    sendFromNewPeer(server, 128 * KIB);
+    await().until(() -> server.resources().bufferedBytes() == 368 * KIB);
+    sendFromNewPeer(server, 64 * KIB);
+    await().until(() -> server.resources().bufferedBytes() == 432 * KIB);
+
+    // This takes the usage above seven eighths of the budget.
+    sendFromNewPeer(server, 32 * KIB);
+
+    await().until(() -> server.resources().bufferedBytes() == (16 + 128 + 64 + 32) * KIB);
+  }
+
+  @Test
   void streamToAPeerThatHoldsAllItsMemoryFailsInTimeAndLeavesNothing() throws Exception {
     ResourceLimits tight =
         Records.with(
@@ -109,6 +139,20 @@ class MemoryBudgetTest {
             () -> server.open(greedy.peerId(), List.of(Hosts.ECHO), Duration.ofMillis(100)))
         .isInstanceOf(IOException.class);
     await().until(() -> server.resources().outboundStreams() == 0);
+  }
+
+  /** Opens one stream for each size, and sends that many bytes, which the server never reads. */
+  private void sendFromNewPeer(Host server, int... sizes) throws Exception {
+    Host peer = hosts.start();
+    Hosts.connect(peer, server);
+    for (int size : sizes) {
+      Stream stream = peer.open(server.peerId(), List.of(STALL), SOON);
+      stream.output().flush();
+      // Wait for the handler, because negotiating the protocol needs memory too.
+      assertThat(stream.input().read()).isZero();
+      stream.output().write(new byte[size]);
+      stream.output().flush();
+    }
   }
 
   private void flood(Host from, Host to, List<Stream> open) {

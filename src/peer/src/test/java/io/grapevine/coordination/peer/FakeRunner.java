@@ -27,6 +27,8 @@ final class FakeRunner implements JobRunner {
 
   volatile Readiness readiness = Readiness.READY;
 
+  private volatile Duration pausedFor = Duration.ZERO;
+
   record Run(Assignment assignment, Content payload, RunListener listener) {
     void complete(Content result) {
       listener.completed(
@@ -57,6 +59,16 @@ final class FakeRunner implements JobRunner {
   @Override
   public Readiness readiness(WorkType type, Requirements wanted) {
     return readiness;
+  }
+
+  @Override
+  public void pause(Duration length, Duration grace) {
+    pausedFor = length;
+  }
+
+  @Override
+  public Duration pausedFor() {
+    return pausedFor;
   }
 
   @Override

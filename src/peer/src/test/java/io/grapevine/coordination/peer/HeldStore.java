@@ -11,15 +11,18 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.data.DamagedDataException;
 import io.grapevine.scheduler.SchedulerEffect.Claim;
 import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
 import io.grapevine.testing.StubJobStore;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -30,6 +33,7 @@ import org.jspecify.annotations.Nullable;
 final class HeldStore implements StubJobStore {
   private final InMemoryJobStore kept = new InMemoryJobStore();
   private final List<Held> held = new ArrayList<>();
+  private final Set<JobId> damaged = ConcurrentHashMap.newKeySet();
   private Predicate<Class<?>> holding = _ -> false;
   private @Nullable Ownership ownership;
   private Health health = Health.FINE;
@@ -95,6 +99,11 @@ final class HeldStore implements StubJobStore {
 
   synchronized void feel(Health next) {
     health = next;
+  }
+
+  /** From now on, the job is not listed as unfinished, and reading its history fails. */
+  void damage(JobId job) {
+    damaged.add(job);
   }
 
   void showLanes() {
@@ -230,6 +239,9 @@ final class HeldStore implements StubJobStore {
 
   @Override
   public List<JobEvent> history(JobId id) {
+    if (damaged.contains(id)) {
+      throw new UncheckedIOException(new DamagedDataException("a bit has flipped"));
+    }
     return kept.history(id);
   }
 
@@ -250,7 +262,7 @@ final class HeldStore implements StubJobStore {
 
   @Override
   public synchronized List<List<JobEvent>> unfinished(Predicate<JobId> wanted) {
-    return kept.unfinished(wanted);
+    return kept.unfinished(wanted.and(job -> !damaged.contains(job)));
   }
 
   @Override

@@ -187,6 +187,25 @@ class JobRecoveryTest {
   }
 
   @Test
+  void suspendedJobResumesAlthoughTheHistoryOfAnotherIsDamaged() {
+    jobStore.finding(history(awarded()));
+    PeerFixture bench = start();
+    bench.network.sent(SchedulerEffect.Dial.class);
+    Job intact = bench.submit("hello");
+    bench.awardTo(peer(2), intact);
+    jobStore.ownership().lost();
+
+    jobStore.damage(JOB);
+    jobStore.ownership().regained();
+
+    await().atMost(LIMIT).until(() -> dials(bench) == 3);
+    assertThat(bench.network.all())
+        .filteredOn(SchedulerEffect.Dial.class::isInstance)
+        .map(dial -> ((SchedulerEffect.Dial) dial).attempt().job())
+        .containsExactly(JOB, intact.id(), intact.id());
+  }
+
+  @Test
   void jobWithoutAWorkerContinuesAfterTheNextStart() {
     PeerFixture bench = start();
     Job job = bench.submit("hello");

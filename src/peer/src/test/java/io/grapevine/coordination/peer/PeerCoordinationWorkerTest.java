@@ -47,6 +47,7 @@ import io.grapevine.worker.Assignment;
 import io.grapevine.worker.StoredResult;
 import io.grapevine.worker.WorkerEffect;
 import io.grapevine.worker.WorkerEvent;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -156,6 +157,18 @@ class PeerCoordinationWorkerTest {
       assertThat(network.sent(WorkerEffect.ToRequester.class))
           .isInstanceOf(WorkerEffect.ConfirmAward.class);
     }
+  }
+
+  @Test
+  void workerThatCannotReadItsStoredResultsStillRunsJobs() throws InterruptedException {
+    ResultStore store = new FakeResultStore().failingToRecall();
+    bench.close();
+    bench = new PeerFixture(PeerFixture.bounds(1, Duration.ZERO), setup -> setup.results(store));
+
+    startRun().complete(content("done"));
+
+    assertThat(bench.network.sent(WorkerEffect.SendResult.class).result())
+        .isEqualTo(content("done"));
   }
 
   @Test
@@ -326,6 +339,21 @@ class PeerCoordinationWorkerTest {
 
     tell(award(new Assignment(REQUESTER, ATTEMPT, bid.reservation())));
 
+    assertThat(bench.network.sent(WorkerEffect.DeclineAward.class).reason())
+        .isEqualTo(DeclineReason.NO_CAPACITY);
+  }
+
+  @Test
+  void workerThatIsPausedAfterItsBidAnnouncesThePauseAndDeclinesTheAward() throws IOException {
+    Duration length = Duration.ofHours(1);
+    bench.network.events().offerHeard(offer());
+    Bid bid = bench.network.sent(Bid.class);
+
+    assertThat(bench.peer.pause(length)).as("running jobs").isZero();
+
+    assertThat(bench.network.all())
+        .anyMatch(sent -> sent instanceof Announcement it && it.pausedFor().equals(length));
+    tell(award(new Assignment(REQUESTER, ATTEMPT, bid.reservation())));
     assertThat(bench.network.sent(WorkerEffect.DeclineAward.class).reason())
         .isEqualTo(DeclineReason.NO_CAPACITY);
   }

@@ -387,6 +387,27 @@ abstract class SqlJobStoreContract extends JobStoreContract {
   }
 
   @Test
+  void jobWithAMisplacedEventCountsAsDamagedAlthoughItsChecksumsMatch() {
+    SqlJobStore store = reopened();
+    for (int number = 1; number <= 4; number++) {
+      store.admit(submitted(number), null, null).join();
+      store.append(StoredJobs.success(number, content("x")).getFirst(), null).join();
+    }
+    replaceLine(1, 0, HistoryText.line(0, StoredJobs.refused(1)));
+    replaceLine(2, 1, HistoryText.line(1, StoredJobs.refused(9)));
+    JobEvent lateAward = StoredJobs.success(3, content("x")).getFirst();
+    replaceLine(3, 1, HistoryText.line(1, StoredJobs.refused(3)) + HistoryText.line(2, lateAward));
+
+    List<Job> found = reopened().unfinished().stream().map(Job::of).toList();
+
+    // The first job has lost its submission, so it cannot even be reported as failed.
+    assertThat(found).map(Job::id).containsExactly(job(2), job(3), job(4));
+    assertThat(found.subList(0, 2))
+        .allSatisfy(job -> assertThat(job.outcome()).asString().contains("damaged on the disk"));
+    assertThat(found.getLast().status().isFinal()).isFalse();
+  }
+
+  @Test
   void jobWithADamagedSubmissionDoesNotCountAsUnfinished() {
     reopened().admit(submitted(1), null, null).join();
     replaceLine(1, 0, StoredJobs.line(0, "{}"));

@@ -54,6 +54,20 @@ class SqlResultStoreTest {
 
   @ParameterizedTest
   @MethodSource("urls")
+  void damagedRowHidesNoOtherResult(String url) {
+    try (Database database = Database.open(DatabaseConfig.of(url))) {
+      ResultStore results = new SqlResultStore(database, SELF);
+      store(results, 1, content("one"));
+      StoredResult intact = store(results, 2, content("two"));
+      String sql = "UPDATE worker_results SET requester = 'damaged' WHERE attempt = 1";
+      database.writer().submit(rows -> rows.add(TestSql.of(rows, sql))).join();
+
+      assertThat(results.recall().join()).containsExactly(intact);
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("urls")
   void damagedResultIsNotRead(String url) {
     try (Database database = Database.open(DatabaseConfig.of(url))) {
       ResultStore results = new SqlResultStore(database, SELF);

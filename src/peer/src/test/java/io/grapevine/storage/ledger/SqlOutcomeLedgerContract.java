@@ -24,6 +24,8 @@ import io.grapevine.ledger.WorkTotal;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.TestSql;
+import io.grapevine.storage.sql.UnreliableConnections;
+import io.grapevine.storage.sql.UnreliableConnections.Fault;
 import io.grapevine.testing.CoordinationSamples;
 import java.io.IOException;
 import java.time.Duration;
@@ -37,7 +39,13 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 
 /** What the ledger promises in every database. */
 abstract class SqlOutcomeLedgerContract {
@@ -258,6 +266,32 @@ abstract class SqlOutcomeLedgerContract {
     assertThat(ledger.totals(WorkRole.WORKER))
         .extracting(WorkTotal::jobs)
         .containsExactly(2L * KEPT + 1);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  @Tag("slow")
+  @ExtendWith(OutputCaptureExtension.class)
+  void outcomeThatArrivesDuringAnOutageIsCountedOnceAfterIt(Fault fault, CapturedOutput log) {
+    UnreliableConnections unreliable = new UnreliableConnections();
+    DatabaseConfig impatient =
+        new DatabaseConfig(
+            freshUrl(), null, null, null, 4, Duration.ofMillis(50), 32_768, 128L << 20, null);
+    databases.add(Database.open(impatient, unreliable::around));
+    ledger.close();
+    ledger = open(databases.getLast(), _ -> true);
+
+    unreliable.breakNext(fault, Integer.MAX_VALUE);
+    append(seal(succeeded(1, 1)));
+    await()
+        .atMost(Duration.ofSeconds(60))
+        .until(() -> log.getAll().contains("The ledger cannot access the database"));
+    unreliable.mend();
+    append(seal(succeeded(2, 1)));
+    awaitEntry(2);
+
+    assertThat(entries()).hasSize(2).isEqualTo(appended);
+    assertThat(ledger.totals(WorkRole.WORKER)).extracting(WorkTotal::jobs).containsExactly(2L);
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.grapevine.work.runner;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -18,6 +19,7 @@ import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirements;
+import io.grapevine.limits.HeapBudget;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.PeerSettings;
 import io.grapevine.testing.Runners;
@@ -43,6 +45,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -240,6 +243,56 @@ class HandlerRunnerTest {
     heard.awaitDone();
     assertThat(context.get().attempt()).isEqualTo(FIRST.attempt());
     assertThat(context.get().isCancelled()).isTrue();
+  }
+
+  @Test
+  void largePayloadIsParsedUnlessItIsNotJson() throws Exception {
+    HandlerRunner runner = runner(job -> ofSize(job.payloadTree().path("n").asInt()));
+    String text = "{\"n\":7}" + " ".repeat(Bytes.MAX_PIECE);
+    Content malformed = Content.of("text/plain", (text + "}").getBytes(UTF_8));
+
+    runner.start(
+        new StartRun(FIRST, TestHandler.TYPE, Runs.json(text), LONG, null, 1, Map.of()), heard);
+    assertThat(heard.awaitDone().result().size()).isEqualTo(7);
+
+    runner.start(
+        new StartRun(Runs.assignment(2), TestHandler.TYPE, malformed, LONG, null, 1, Map.of()),
+        heard);
+    Failure failure = heard.awaitFailure();
+    assertThat(failure.code()).isEqualTo(FailureCode.INPUT_REJECTED);
+    assertThat(failure.detail()).startsWith("the payload is not JSON");
+  }
+
+  @Test
+  void runWaitsForMemoryThatOtherWorkHolds() throws Exception {
+    HeapBudget budget = new HeapBudget(1 << 20, Duration.ZERO);
+    HeapBudget.Reserved other = budget.reserve(1 << 20);
+    Supplier<HeapBudget.Reserved> step =
+        () -> {
+          // The other work releases its memory only after the first try has failed.
+          try (other) {
+            return budget.reserve(1 << 20);
+          }
+        };
+
+    start(runner(job -> afterReserving(job, step)), FIRST, LONG);
+
+    assertThat(heard.awaitDone().assignment()).isEqualTo(FIRST);
+  }
+
+  @Test
+  void runThatNeedsMoreMemoryThanTheWorkerHasIsLeftToAnotherWorker() throws Exception {
+    HeapBudget budget = new HeapBudget(1 << 20, Duration.ZERO);
+
+    Failure failure = failureOf(job -> afterReserving(job, () -> budget.reserve(2 << 20)));
+
+    assertThat(failure.retryable()).isTrue();
+    assertThat(failure.detail()).startsWith("Parsing this input needs 2 MB of memory");
+  }
+
+  private static WorkResult afterReserving(WorkContext job, Supplier<HeapBudget.Reserved> step) {
+    ((RunContext) job).withMemory(step).close();
+    return ofSize(1);
   }
 
   @Test

@@ -12,6 +12,7 @@ import io.grapevine.job.FailureCode;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirements;
+import io.grapevine.testing.DamagedSource;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.work.TestContext;
 import io.grapevine.work.WorkFailedException;
@@ -275,6 +276,19 @@ class CommandHandlerTest {
   @Test
   void missingProgramIsRefusedAtTheStart() {
     assertThatThrownBy(() -> handler("no-such-program")).hasMessageContaining("was not found");
+  }
+
+  @Test
+  void damagedPayloadDefersItsJobAndLeavesTheCommandAvailable() {
+    CommandHandler handler = handler("cat");
+    TestContext damaged = new TestContext(DamagedSource.of(job.payload()), Duration.ofMinutes(1));
+
+    Failure failure =
+        catchThrowableOfType(WorkFailedException.class, () -> handler.run(damaged)).failure();
+
+    assertThat(failure.code()).isEqualTo(FailureCode.DEFERRED);
+    assertThat(failure.detail()).startsWith("the command cannot be started");
+    assertThat(handler.readiness(Requirements.NONE)).isEqualTo(Readiness.READY);
   }
 
   @Test
