@@ -1,6 +1,7 @@
 package io.grapevine.libp2p.fuzz;
 
 import java.lang.reflect.Constructor;
+import java.lang.reflect.Method;
 import java.lang.reflect.RecordComponent;
 import java.util.Arrays;
 import java.util.Map;
@@ -22,12 +23,15 @@ public final class Records {
         String name = components[i].getName();
         found += replaced.containsKey(name) ? 1 : 0;
         Object other = replaced.get(name);
-        values[i] = other == null ? components[i].getAccessor().invoke(original) : other;
+        Method accessor = components[i].getAccessor();
+        accessor.setAccessible(true);
+        values[i] = other == null ? accessor.invoke(original) : other;
       }
       Claims.equal(replaced.size(), found, "known components of " + type.getSimpleName());
       Class<?>[] types =
           Arrays.stream(components).map(RecordComponent::getType).toArray(Class<?>[]::new);
       Constructor<R> constructor = type.getDeclaredConstructor(types);
+      constructor.setAccessible(true);
       return constructor.newInstance(values);
     } catch (ReflectiveOperationException e) {
       throw new LinkageError(e.getMessage(), e);
