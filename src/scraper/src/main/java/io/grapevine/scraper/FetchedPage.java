@@ -11,7 +11,6 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -36,7 +35,9 @@ record FetchedPage(HttpUrl address, int statusCode, Map<String, List<String>> he
   private static final Pattern HTML = Pattern.compile("(?i)(text/html|application/xhtml\\+xml)\\b");
   private static final Pattern OTHER_TEXT =
       Pattern.compile("(?i)text/|application/([\\w.-]+\\+)?(json|xml)\\b");
-  private static final Pattern CHARSET = Pattern.compile("(?i)charset=\"?(\\w[\\w.:-]*)");
+  private static final Pattern XML = Pattern.compile("(?i)\\w+/([\\w.-]+\\+)?xml\\b");
+  private static final Pattern UNSUPPORTED_CODING = Pattern.compile("(?i)br|deflate|zstd|.*,.*");
+  private static final Pattern CHARSET = Pattern.compile("(?i)charset=[\"']?(\\w[\\w.:-]*)");
 
   FetchedPage {
     Map<String, List<String>> byName = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
@@ -48,10 +49,12 @@ record FetchedPage(HttpUrl address, int statusCode, Map<String, List<String>> he
    * Reads a response.
    *
    * @param maxSize the maximum size of the body in bytes, both as sent and after decompression
+   * @param readsAnyType whether to read the body even if its content type is not text
    * @throws IOException if the connection fails before the first byte of the body, or the body
    *     cannot be decompressed
    */
-  static FetchedPage read(HttpUrl address, ClassicHttpResponse response, int maxSize)
+  static FetchedPage read(
+      HttpUrl address, ClassicHttpResponse response, int maxSize, boolean readsAnyType)
       throws IOException {
     Map<String, List<String>> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
     for (Header header : response.getHeaders()) {
@@ -60,24 +63,19 @@ record FetchedPage(HttpUrl address, int statusCode, Map<String, List<String>> he
           .add(header.getValue() == null ? "" : header.getValue().strip());
     }
     FetchedPage head = new FetchedPage(address, response.getCode(), headers, Body.EMPTY);
-    // Some sites serve robots.txt with the wrong content type, but its rules still apply.
     boolean mayBeText =
-        head.isText()
-            || head.header(HttpHeaders.CONTENT_TYPE).isEmpty()
-            || "/robots.txt".equals(address.uri().getPath());
+        readsAnyType || head.isText() || head.header(HttpHeaders.CONTENT_TYPE).isEmpty();
     if (head.redirect().isPresent() || !mayBeText) {
       return head;
     }
     Body sent = Body.read(Responses.content(response), maxSize);
     String coding = sent.bytes().length == 0 ? "" : head.header(HttpHeaders.CONTENT_ENCODING);
-    Body body =
-        switch (coding.toLowerCase(Locale.ROOT)) {
-          case "gzip", "x-gzip" -> sent.gunzip(maxSize);
-          case "br", "deflate", "zstd" ->
-              throw new IOException(
-                  "the body is compressed with %s, but only gzip was requested".formatted(coding));
-          default -> sent; // Browsers ignore an unknown coding too, such as "none".
-        };
+    if (UNSUPPORTED_CODING.matcher(coding).matches()) {
+      throw new IOException(
+          "the body is compressed with %s, but only gzip was requested".formatted(coding));
+    }
+    // Browsers ignore an unknown coding too, such as "none".
+    Body body = coding.matches("(?i)(x-)?gzip") ? sent.gunzip(maxSize) : sent;
     return new FetchedPage(address, response.getCode(), headers, body);
   }
 
@@ -87,6 +85,10 @@ record FetchedPage(HttpUrl address, int statusCode, Map<String, List<String>> he
     return type.isEmpty()
         ? new String(body.bytes(), UTF_8).replace("\uFEFF", "").stripLeading().startsWith("<")
         : HTML.matcher(type).lookingAt();
+  }
+
+  boolean isXml() {
+    return XML.matcher(header(HttpHeaders.CONTENT_TYPE)).lookingAt();
   }
 
   boolean isText() {

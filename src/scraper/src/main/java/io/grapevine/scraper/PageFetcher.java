@@ -77,7 +77,8 @@ final class PageFetcher implements AutoCloseable {
    */
   FetchedPage fetch(PageRequest request, WorkContext job) throws InterruptedException {
     Set<String> visited = new HashSet<>();
-    return follow(request, MAX_REDIRECTS, target -> politeness.awaitPermit(target, visited, job));
+    return follow(
+        request, /* isRobots= */ false, target -> politeness.awaitPermit(target, visited, job));
   }
 
   /** Waits until a request may be made. */
@@ -89,12 +90,13 @@ final class PageFetcher implements AutoCloseable {
   private FetchedPage robots(HttpUrl address) throws InterruptedException {
     return follow(
         new PageRequest(address.toString(), null, PolitenessPolicy.MAX_RULES_SIZE),
-        MAX_ROBOTS_REDIRECTS,
+        /* isRobots= */ true,
         target -> {});
   }
 
-  private FetchedPage follow(PageRequest request, int maxRedirects, Gate gate)
+  private FetchedPage follow(PageRequest request, boolean isRobots, Gate gate)
       throws InterruptedException {
+    int maxRedirects = isRobots ? MAX_ROBOTS_REDIRECTS : MAX_REDIRECTS;
     long timeLeft = config.fetchTimeout().toNanos();
 
     HttpUrl target = HttpUrl.parse(request.url());
@@ -102,7 +104,7 @@ final class PageFetcher implements AutoCloseable {
     for (int redirects = 0; redirects <= maxRedirects; redirects++) {
       gate.pass(target);
       long start = System.nanoTime();
-      FetchedPage page = get(target, request, start + timeLeft);
+      FetchedPage page = get(target, request, isRobots, start + timeLeft);
       Optional<HttpUrl> next = redirect(page);
       if (next.isEmpty()) {
         return page;
@@ -135,7 +137,7 @@ final class PageFetcher implements AutoCloseable {
   }
 
   /** Sends a single GET request. All requests, including redirects, go through this method. */
-  private FetchedPage get(HttpUrl target, PageRequest page, long deadline)
+  private FetchedPage get(HttpUrl target, PageRequest page, boolean isRobots, long deadline)
       throws InterruptedException {
     List<InetAddress> allowed = addresses.of(target.host(), target.port(), target, deadline);
     HttpUriRequestBase request = target.request("GET");
@@ -156,8 +158,13 @@ final class PageFetcher implements AutoCloseable {
         cut.completeOnTimeout(null, softTimeout.toNanos(), NANOSECONDS)
             .thenRunAsync(request::cancel);
     try {
+      // Some sites serve robots.txt with the wrong content type, but its rules still apply.
       return client.exchange(
-          target, allowed, request, time, response -> FetchedPage.read(target, response, maxSize));
+          target,
+          allowed,
+          request,
+          time,
+          response -> FetchedPage.read(target, response, maxSize, isRobots));
     } catch (IOException broken) {
       throw System.nanoTime() - cutAt >= 0 ? late(target) : failed(target, broken);
     } finally {

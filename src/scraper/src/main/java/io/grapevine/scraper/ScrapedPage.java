@@ -1,23 +1,32 @@
 package io.grapevine.scraper;
 
+import static java.nio.charset.StandardCharsets.UTF_16BE;
+import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.util.Objects.requireNonNullElse;
 
+import com.sun.management.ThreadMXBean;
 import io.grapevine.job.data.WellFormedText;
 import java.io.ByteArrayInputStream;
+import java.io.FilterReader;
 import java.io.IOException;
+import java.io.Reader;
+import java.io.StringReader;
 import java.io.UncheckedIOException;
+import java.lang.management.ManagementFactory;
 import java.nio.charset.Charset;
+import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.apache.hc.core5.http.HttpHeaders;
 import org.jsoup.Jsoup;
 import org.jsoup.nodes.Document;
 import org.jsoup.nodes.Element;
-import org.jspecify.annotations.Nullable;
+import org.jsoup.parser.Parser;
+import org.jsoup.parser.Tag;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -27,11 +36,21 @@ import tools.jackson.databind.node.ObjectNode;
  * a size limit, and {@code truncated} indicates whether any limit was reached.
  */
 final class ScrapedPage {
+  private static final ThreadMXBean THREADS =
+      ManagementFactory.getPlatformMXBean(ThreadMXBean.class);
+
   /**
-   * Maximum number of tags parsed. For some tags the parser needs a hundred times their size in
-   * memory.
+   * The bytes that the parser can allocate beyond its limit, which is checked only whenever it
+   * reads the next 2 048 characters.
    */
-  static final int MAX_TAGS = 250_000;
+  private static final int MAX_OVERSHOOT = 24 << 20;
+
+  /** The number of leading bytes in which jsoup looks for the declaration of a charset. */
+  private static final int CHARSET_SCAN_SIZE = 5 * 1024;
+
+  /** The URLs that the schema of the payload accepts, so that any link can be submitted. */
+  private static final Pattern FETCHABLE =
+      Pattern.compile("(?s)(?=.{1,2048}\\z)https?://[^/?#\\s]");
 
   static final int MAX_TEXT_LENGTH = 200_000;
 
@@ -69,7 +88,20 @@ final class ScrapedPage {
 
   private ScrapedPage() {}
 
-  /** Reads the page that was fetched for a URL. */
+  /** Returns the bytes of heap that {@link #read} may need for a page. */
+  static long memoryFor(FetchedPage page) {
+    return maxAllocation(page) + MAX_OVERSHOOT;
+  }
+
+  /** For large real pages, jsoup allocates five to seven times their size. */
+  private static long maxAllocation(FetchedPage page) {
+    return (8 << 20) + 12L * page.body().bytes().length;
+  }
+
+  /**
+   * Reads the page that was fetched for a URL. Call it on a platform thread, as all handlers have,
+   * because the JVM does not count the allocations of a virtual thread.
+   */
   static ObjectNode read(String url, FetchedPage page) {
     ScrapedPage scraped = new ScrapedPage();
     scraped.add(url, page);
@@ -88,10 +120,7 @@ final class ScrapedPage {
         .put("truncated", page.body().truncated());
     boolean isHtml = page.isHtml();
     Document document = isHtml ? parse(page) : Document.createShell("");
-    String text =
-        !isHtml && page.isText()
-            ? new String(page.body().bytes(), supersetOf(requireNonNullElse(page.charset(), UTF_8)))
-            : document.body().text();
+    String text = !isHtml && page.isText() ? decode(page) : document.body().text();
     result
         .put("title", limited(document.title()))
         .put("language", limited(document.select("html").attr("lang")))
@@ -108,37 +137,62 @@ final class ScrapedPage {
     }
   }
 
+  /**
+   * Parses a page until the parser has allocated {@link #maxAllocation}. The size of the page does
+   * not limit that of its tree, because the parser copies misnested formatting elements with all
+   * their attributes (WHATWG HTML, section 13.2.4.3). A page of 1 MB can thus need several GB.
+   */
   private Document parse(FetchedPage page) {
-    byte[] html = page.body().bytes();
-    int length = 0;
-    for (int tags = 0; length < html.length; length++) {
-      if (html[length] == '<' && ++tags > MAX_TAGS) {
-        result.put("truncated", true);
-        break;
+    Parser parser = Parser.htmlParser();
+    if (page.isXml()) {
+      parser.tagSet().onNewTag(tag -> tag.set(Tag.SelfClose));
+    }
+    Reader html = new StringReader(decode(page));
+    long limit = THREADS.getCurrentThreadAllocatedBytes() + maxAllocation(page);
+    Reader limited =
+        new FilterReader(html) {
+          @Override
+          public int read(char[] buffer, int offset, int length) throws IOException {
+            int count = super.read(buffer, offset, length);
+            if (count > 0 && THREADS.getCurrentThreadAllocatedBytes() > limit) {
+              result.put("truncated", true);
+              return -1;
+            }
+            return count;
+          }
+        };
+    return parser.parseInput(limited, page.address().toString());
+  }
+
+  private static String decode(FetchedPage page) {
+    String text = new String(page.body().bytes(), charsetOf(page));
+    return text.startsWith("\uFEFF") ? text.substring(1) : text;
+  }
+
+  /**
+   * Returns the charset that is given by the byte order mark, by the header or by the markup, in
+   * that order. The default is UTF-8.
+   */
+  private static Charset charsetOf(FetchedPage page) {
+    byte[] body = page.body().bytes();
+    for (Charset unicode : List.of(UTF_8, UTF_16BE, UTF_16LE)) {
+      byte[] mark = "\uFEFF".getBytes(unicode);
+      if (Arrays.equals(mark, Arrays.copyOf(body, mark.length))) {
+        return unicode;
       }
     }
     Charset declared = page.charset();
     if (declared != null) {
-      return parse(page, length, supersetOf(declared));
+      return supersetOf(declared);
     }
-    Document document = parse(page, length, null);
-    // If the meta element was readable as ASCII, the page cannot be UTF-16, even if that element
-    // says it is.
-    Charset actual =
-        document.charset().name().startsWith("UTF-16") ? UTF_8 : supersetOf(document.charset());
-    return actual.equals(document.charset()) ? document : parse(page, length, actual);
-  }
-
-  /**
-   * Parses the page. A byte order mark overrides the given charset. If there is neither, jsoup
-   * takes the charset from a meta element.
-   */
-  private static Document parse(FetchedPage page, int length, @Nullable Charset charset) {
+    if (!page.isHtml() && !page.isXml()) {
+      return UTF_8;
+    }
     try {
-      return Jsoup.parse(
-          new ByteArrayInputStream(page.body().bytes(), 0, length),
-          charset == null ? null : charset.name(),
-          page.address().toString());
+      var start = new ByteArrayInputStream(body, 0, Math.min(body.length, CHARSET_SCAN_SIZE));
+      Charset found = Jsoup.parse(start, null, "").charset();
+      // If the declaration was readable as ASCII, the page cannot be UTF-16, even if it says so.
+      return found.name().startsWith("UTF-16") ? UTF_8 : supersetOf(found);
     } catch (IOException impossible) {
       throw new UncheckedIOException(impossible);
     }
@@ -157,13 +211,13 @@ final class ScrapedPage {
     long length = 0;
     for (Element element : document.select("%s[%s]".formatted(tag, attribute))) {
       String url = element.absUrl(attribute);
-      boolean isHttp = url.startsWith("http://") || url.startsWith("https://");
-      length += Math.max(isHttp ? url.length() : 0, document.baseUri().length());
+      boolean isFetchable = FETCHABLE.matcher(url).lookingAt();
+      length += Math.max(isFetchable ? url.length() : 0, document.baseUri().length());
       if (length > MAX_LINKS_LENGTH) {
         result.put("truncated", true);
         break;
       }
-      if (isHttp) {
+      if (isFetchable) {
         urls.add(WellFormedText.of(url));
       }
     }

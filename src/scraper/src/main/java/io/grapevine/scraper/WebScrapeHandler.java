@@ -2,7 +2,6 @@ package io.grapevine.scraper;
 
 import io.grapevine.job.Content;
 import io.grapevine.job.WorkType;
-import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.JsonText;
 import io.grapevine.job.data.WellFormedText;
 import io.grapevine.limits.HeapBudget;
@@ -30,9 +29,6 @@ final class WebScrapeHandler implements PayloadInspector, AutoCloseable {
    * limit.
    */
   static final int CONCURRENCY = 16;
-
-  /** Approximate heap size of a parsed page, as a multiple of its size in bytes. */
-  private static final int TREE_FACTOR = 12;
 
   /** The name of this work type. */
   static final WorkType TYPE = new WorkType("web-scrape");
@@ -175,7 +171,7 @@ final class WebScrapeHandler implements PayloadInspector, AutoCloseable {
     long size = page.body().bytes().length;
     job.progress(80, "reading " + size + " bytes");
     ObjectNode read;
-    try (var _ = HeapBudget.PARSING.await(size > Bytes.MAX_PIECE ? TREE_FACTOR * size : 0)) {
+    try (var _ = HeapBudget.PARSING.await(ScrapedPage.memoryFor(page))) {
       read = ScrapedPage.read(request.url(), page);
     }
     String excerpt = read.path("title").asString() + " " + read.path("text").asString();

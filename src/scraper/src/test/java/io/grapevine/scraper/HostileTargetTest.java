@@ -131,11 +131,13 @@ class HostileTargetTest extends ScrapeFixture {
         .contains("too many empty gzip members");
   }
 
-  @Test
-  void bodyOfAnotherEncodingIsRefused() throws Exception {
+  @ParameterizedTest
+  @ValueSource(strings = {"br", "gzip, gzip"})
+  void bodyOfAnotherEncodingIsRefused(String coding) throws Exception {
     RawServer server =
-        serverOf("200 OK\r\nContent-Type: text/html\r\nContent-Encoding: br", new byte[3]);
-    assertThat(failureOf(handler(), server.url("/")).detail()).contains("compressed with br");
+        serverOf("200 OK\r\nContent-Type: text/html\r\nContent-Encoding: " + coding, new byte[3]);
+    assertThat(failureOf(handler(), server.url("/")).detail())
+        .contains("compressed with " + coding);
   }
 
   @ParameterizedTest

@@ -84,6 +84,15 @@ class PolitenessPolicyTest extends ScrapeFixture {
   }
 
   @Test
+  void redirectedRobotsTxtIsObeyedWhateverItsContentType() throws Exception {
+    page("/robots.txt", "301 Moved\r\nLocation: /rules", "");
+    page(
+        "/rules", "200 OK\r\nContent-Type: application/octet-stream", "User-agent: *\nDisallow: /");
+
+    assertThat(failureOf(polite(), site().url("/open")).detail()).contains("does not allow");
+  }
+
+  @Test
   void siteWithoutRulesCanBeFetched() throws Exception {
     page("/", OK, "hello");
     RawServer server = site();

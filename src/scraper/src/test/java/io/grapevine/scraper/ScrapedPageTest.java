@@ -166,6 +166,49 @@ class ScrapedPageTest {
   }
 
   @Test
+  void textThatIsNotHtmlHasTheCharsetOfItsMarkOrDeclaration() {
+    assertThat(read("text/plain", marked(new int[] {0xFF, 0xFE}, "Größe", UTF_16LE)).text())
+        .isEqualTo("Größe");
+    assertThat(read("application/json", marked(new int[] {0xEF, 0xBB, 0xBF}, "[]", UTF_8)).text())
+        .isEqualTo("[]");
+    String feed = "<?xml version='1.0' encoding='ISO-8859-1'?><a>Größe</a>";
+    assertThat(read("application/rss+xml", feed.getBytes(ISO_8859_1)).text()).isEqualTo(feed);
+    assertThat(read("text/plain; charset='iso-8859-1'", "ß".getBytes(ISO_8859_1)).text())
+        .isEqualTo("ß");
+  }
+
+  @Test
+  void selfClosingScriptOfXhtmlHidesNoText() {
+    String page = "<html><head><script src='a.js'/></head><body>shown</body></html>";
+    assertThat(read("application/xhtml+xml", page.getBytes(UTF_8)).text()).isEqualTo("shown");
+  }
+
+  @Test
+  void linkThatCouldNotBeSubmittedIsLeftOut() throws Exception {
+    String longest = "http://h.example/" + "x".repeat(2048 - "http://h.example/".length());
+    assertThat(html("<a href=%s></a><a href=%sx></a>".formatted(longest, longest)).links())
+        .containsExactly(longest);
+  }
+
+  /** In each of these pages, the parser copies the first element with all its attributes. */
+  @ParameterizedTest
+  @CsvSource({"<p>x, 0", "</b>, 400"})
+  void pageWhoseTreeOutgrowsItIsTruncated(String copying, int depth) throws Exception {
+    String attributes =
+        IntStream.range(0, 500).mapToObj(number -> " a" + number).collect(Collectors.joining());
+    String unit =
+        "<b%s>".formatted(attributes)
+            + "<div>".repeat(depth)
+            + copying.repeat(500)
+            + "</div>".repeat(depth);
+
+    Result page = html("<p>first" + unit.repeat(30) + "last");
+
+    assertThat(page.truncated()).isTrue();
+    assertThat(page.text()).startsWith("first").doesNotContain("last");
+  }
+
+  @Test
   void plainTextIsKept() throws Exception {
     Result page = read("text/plain", "one\n  <b>two</b>".getBytes(UTF_8));
     assertThat(page.text()).isEqualTo("one\n  <b>two</b>");
@@ -218,17 +261,17 @@ class ScrapedPageTest {
   @Tag("nightly")
   void deeplyNestedPageIsRead(String unit) throws Exception {
     int tags = (int) unit.chars().filter(character -> character == '<').count();
-    Result page = html(unit.repeat(ScrapedPage.MAX_TAGS / tags) + "end");
-    assertThat(page.byteCount()).isGreaterThan(ScrapedPage.MAX_TAGS);
+    Result page = html(unit.repeat(250_000 / tags) + "end");
+    assertThat(page.byteCount()).isGreaterThan(250_000);
   }
 
   @Test
   @Tag("nightly")
-  void pageWithTooManyTagsIsCut() throws Exception {
-    assertThat(html("<p>".repeat(ScrapedPage.MAX_TAGS) + "x").truncated()).isFalse();
-    Result page = html("first" + "<p>".repeat(ScrapedPage.MAX_TAGS + 1) + "last");
-    assertThat(page.truncated()).isTrue();
-    assertThat(page.text()).isEqualTo("first");
+  void largePageWithDenseMarkupIsNotTruncated() throws Exception {
+    Result page =
+        html("<li><a class=x><b></b></a><span class=name></span></li>\n".repeat(90_000) + "last");
+    assertThat(page.truncated()).isFalse();
+    assertThat(page.text()).isEqualTo("last");
   }
 
   @ParameterizedTest
