@@ -2,6 +2,7 @@ package io.grapevine.scheduler;
 
 import static java.util.Objects.requireNonNullElse;
 
+import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobId;
@@ -28,26 +29,35 @@ public final class StalledTrees {
           "The requester's disk has too little space for the files of this split job. Free some"
               + " space, and retry the job.");
 
+  /** The minimum delay before a job that has yielded to an older tree runs again. */
+  static final Duration YIELD_DELAY = Duration.ofSeconds(5);
+
   private static final Failure YIELDED =
-      handedBack("disk space is low, so an older split job takes precedence", 5);
+      handedBack("disk space is low, so an older split job takes precedence", YIELD_DELAY);
 
   private static final Failure DROPPED =
-      handedBack("this peer had no disk space for the attempt's files", 30);
+      handedBack("this peer had no disk space for the attempt's files", Duration.ofSeconds(30));
 
   private static final int MAX_TREES = 10_000;
 
   /** The time at which each tree started waiting, keyed by the parent of the waiting jobs. */
   private final Map<JobId, Instant> since = new BoundedMap<>(MAX_TREES);
 
-  private static Failure handedBack(String detail, int backoffSeconds) {
-    return new Failure(
-        FailureCode.DEFERRED_FOR_SPACE, detail, true, Duration.ofSeconds(backoffSeconds));
+  private static Failure handedBack(String detail, Duration backoff) {
+    return new Failure(FailureCode.DEFERRED_FOR_SPACE, detail, true, backoff);
   }
 
   /**
-   * Returns the failure that ends an attempt on the requester's local worker. The attempt's files
-   * are deleted, because they are on the full disk.
+   * Whether a job's result is discarded in favor of an older tree, so that the job runs again
+   * later. If the result waited at its worker, it would hold a slot and disk space that the older
+   * tree may need, and the two would deadlock. An at-most-once job cannot run again, so its result
+   * has to wait.
    */
+  public static boolean yields(JobSpec job, Cause cause) {
+    return cause == Cause.OLDER_SPLIT_JOB && job.options().delivery() != Delivery.AT_MOST_ONCE;
+  }
+
+  /** Returns the failure that ends an attempt whose result is discarded for lack of space. */
   static Failure handedBack(Cause cause) {
     return cause == Cause.OLDER_SPLIT_JOB ? YIELDED : DROPPED;
   }

@@ -177,8 +177,8 @@ final class WorkerRegistry {
 
   /**
    * Frees the slot of an attempt whose result is waiting at its worker. Usually such an attempt
-   * keeps its slot, so that no more results pile up. But if the result is waiting for an older
-   * split job, that job's children may need the slot, and keeping it would cause a deadlock.
+   * keeps its slot, so that no more results pile up. But an at-most-once job may wait for an older
+   * split job, whose children may need the slot.
    */
   void releaseSlot(Attempt attempt, Instant now) {
     free(attempt.worker, attempt.token, attempt.slot, now);

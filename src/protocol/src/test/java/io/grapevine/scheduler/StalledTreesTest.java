@@ -6,6 +6,7 @@ import static io.grapevine.testing.JobSamples.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.Delivery;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
@@ -96,10 +97,13 @@ class StalledTreesTest {
   /** Without a slot the oldest tree never ends, and the newer ones wait for its end. */
   @ParameterizedTest
   @CsvSource({"OLDER_SPLIT_JOB, 2", "DISK_FULL, 1"})
-  void waitingResultFreesItsSlotOnlyIfAnOlderTreeGoesFirst(Cause cause, int started) {
+  void atMostOnceResultFreesItsSlotOnlyIfAnOlderTreeGoesFirst(Cause cause, int started) {
     SchedulerFixture remote = new SchedulerFixture();
     remote.worker(1, 1, Duration.ofDays(1)).reportingUse();
-    remote.submit(1, 2);
+    JobOptions once = JobSamples.OPTIONS.toBuilder().delivery(Delivery.AT_MOST_ONCE).build();
+    for (int number = 1; number <= 2; number++) {
+      remote.submit(new JobSpec(job(number), JobSamples.ECHO, content(""), once, job(100), "ada"));
+    }
     remote.run(Duration.ofSeconds(1));
     AttemptId finished = new AttemptId(job(1), 1);
 
@@ -108,6 +112,25 @@ class StalledTreesTest {
     remote.run(Duration.ofSeconds(3));
 
     assertThat(remote.started).hasSize(started);
+    assertThat(remote.outcome(1)).isEmpty();
+  }
+
+  @Test
+  void jobThatYieldsToAnOlderTreeReturnsToTheStoreAlthoughAnotherWorkerIsFree() {
+    SchedulerFixture remote = new SchedulerFixture();
+    remote.worker(1, 1, Duration.ofDays(1));
+    remote.worker(2, 1, Duration.ofDays(1));
+    remote.submit(1);
+    remote.run(Duration.ofSeconds(1));
+    AttemptId finished = new AttemptId(job(1), 1);
+
+    remote.free(finished);
+    remote.news(new AttemptEvent.TreeLacksSpace(finished, Cause.OLDER_SPLIT_JOB));
+    remote.run(Duration.ofSeconds(1));
+
+    assertThat(remote.started).containsExactly(finished);
+    assertThat(remote.scheduler.load().active()).isZero();
+    assertThat(remote.outcome(1)).isEmpty();
   }
 
   /** Runs a child with a single attempt on a peer that is its own only worker. */

@@ -168,7 +168,7 @@ class SmallDiskTest {
   }
 
   @Test
-  void oldestTreeGetsTheSlotOfAPartWhoseResultWaitsForIt() throws IOException {
+  void oldestTreeGetsTheSlotOfAPartWhoseResultIsRefused() throws IOException {
     try (var world = new SmallDiskWorld(directory, true, 1, 128 << 20)) {
       JobOptions later = JobOptions.builder().delay(Duration.ofMinutes(30)).build();
       Plan late = new Plan(SmallDiskWorld.CONVERT, 1, 1, List.of(), later);
