@@ -94,7 +94,6 @@ final class SqlTreeOrder implements TreeOrder {
       String type,
       long lane,
       @Nullable Reason waitsFor,
-      @Nullable String key,
       boolean isBatch) {
     static Row of(ResultSet row, int number) throws SQLException {
       String waitsFor = row.getString("waits_for");
@@ -105,7 +104,6 @@ final class SqlTreeOrder implements TreeOrder {
           row.getString("type"),
           row.getLong("lane"),
           waitsFor == null ? null : Reason.valueOf(waitsFor),
-          row.getString("concurrency_key"),
           row.getBytes("batch") != null);
     }
   }
@@ -241,18 +239,14 @@ final class SqlTreeOrder implements TreeOrder {
   }
 
   private boolean leads(JobSpec job, boolean isList) {
-    Leaders leaders = snapshot().leadersOf(job.client());
-    return isList
-        ? leaders.contains(job.id())
-        : leaders.needs(job.parent(), JobTables.concurrencyKey(job));
+    return snapshot().leadersOf(job.client()).contains(isList ? job.id() : job.parent());
   }
 
   @Override
   public Optional<Wait> waitOf(JobSpec job) {
     if (isOfTree(job) && isShort(job.client(), SingletonSupplier.of(quota()::spaceLeft))) {
       Leaders leaders = snapshot().leadersOf(job.client());
-      if (!leaders.contains(job.id())
-          && !leaders.allowsStart(job.parent(), job.type().name(), JobTables.concurrencyKey(job))) {
+      if (!leaders.contains(job.id()) && !leaders.allowsStart(job.parent(), job.type().name())) {
         JobId older =
             rootOf(requireNonNullElse(job.parent(), job.id()))
                 .filter(root -> !leaders.contains(root.id()))
@@ -317,7 +311,7 @@ final class SqlTreeOrder implements TreeOrder {
       for (Row job : Stream.concat(own.children.get().stream(), next.stream()).toList()) {
         if (job.lane() == lane
             && job.waitsFor() == Reason.WORKER
-            && own.allowsStart(job.parent(), job.type(), job.key())) {
+            && own.allowsStart(job.parent(), job.type())) {
           chosen.add(job.id());
           if (splittingTypes.contains(job.type())) {
             own.add(new Group(job.parent(), job.type()), job.id());
@@ -335,14 +329,6 @@ final class SqlTreeOrder implements TreeOrder {
 
     /** The first unfinished children of each leader. */
     private final Supplier<List<Row>> children = SingletonSupplier.of(this::readChildren);
-
-    private final Supplier<Set<String>> awaitedKeys =
-        SingletonSupplier.of(
-            () ->
-                children.get().stream()
-                    .filter(it -> it.waitsFor() == Reason.KEY)
-                    .map(Row::key)
-                    .collect(Collectors.toSet()));
 
     /**
      * @param running the client's claimed jobs of types that split
@@ -393,21 +379,12 @@ final class SqlTreeOrder implements TreeOrder {
       ids.add(leader);
     }
 
-    boolean contains(JobId job) {
+    boolean contains(@Nullable JobId job) {
       return ids.contains(job);
     }
 
-    /**
-     * Returns whether a leader is waiting for a child with the given parent and concurrency key. A
-     * job in another tree also counts if it holds a concurrency key that the leader's children
-     * need. Otherwise the two trees would deadlock.
-     */
-    boolean needs(@Nullable JobId parent, @Nullable String key) {
-      return ids.contains(parent) || (key != null && awaitedKeys.get().contains(key));
-    }
-
-    boolean allowsStart(@Nullable JobId parent, String type, @Nullable String key) {
-      return (parent == null || needs(parent, key))
+    boolean allowsStart(@Nullable JobId parent, String type) {
+      return (parent == null || contains(parent))
           && !(splittingTypes.contains(type) && byGroup.containsKey(new Group(parent, type)));
     }
   }

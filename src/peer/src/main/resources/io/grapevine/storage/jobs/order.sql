@@ -1,7 +1,7 @@
 -- The statements of SqlTreeOrder, which run only on SQLite. See the header of jobs.sql for the file format.
 
 -- name: order_columns
-id, parent, client, type, lane, waits_for, concurrency_key, batch
+id, parent, client, type, lane, waits_for, batch
 
 -- name: oldest_root
 -- Returns the oldest parent of the next work type. Running it repeatedly iterates over the types without reading the

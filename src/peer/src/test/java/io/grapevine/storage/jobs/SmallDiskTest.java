@@ -6,12 +6,9 @@ import static io.grapevine.storage.jobs.SmallDiskWorld.SPLIT;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.queue.StoredQueue.Reason;
 import io.grapevine.coordination.tree.JobTrees.Counts;
 import io.grapevine.coordination.tree.TreeOrder;
-import io.grapevine.job.Concurrency;
 import io.grapevine.job.Content;
-import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
@@ -200,48 +197,6 @@ class SmallDiskTest {
               JobSamples.job(2),
               "ada");
       assertThat(world.store.treeOrder().waitOf(item)).isEmpty();
-    }
-  }
-
-  @Test
-  void partOfANewerTreeIsHeldBackOnlyUntilTheOldestTreeWaitsForItsKey() throws IOException {
-    try (var world = new SmallDiskWorld(directory, true, 2, 128 << 20)) {
-      WorkType nowhere = new WorkType("nowhere");
-      JobOptions gpu = JobOptions.builder().concurrency(new Concurrency("gpu", 1)).build();
-      JobOptions later = gpu.toBuilder().delay(Duration.ofMinutes(5)).build();
-      JobId oldest =
-          world.submit("ada", video(1, new Plan(nowhere, 1, 1, List.of(), later))).orElseThrow();
-      JobId newer =
-          world.submit("ada", video(1, new Plan(nowhere, 1, 1, List.of(), gpu))).orElseThrow();
-      world.runUntil(
-          () ->
-              Stream.of(oldest, newer)
-                  .allMatch(it -> world.store.trees().firstUnfinished(it).isPresent()));
-      // A split of this size makes the disk count as low on space.
-      world.store.treeOrder().splits(world.job(oldest).spec(), (long) SPACE * SmallDiskWorld.UNIT);
-      assertThat(waitOfNextChild(world, newer))
-          .contains(new TreeOrder.Wait(Cause.OLDER_SPLIT_JOB, oldest));
-      JobId late = world.store.trees().firstUnfinished(oldest).orElseThrow();
-
-      world.runUntil(
-          () ->
-              world.store.queue().waitOf(late).filter(it -> it.reason() == Reason.KEY).isPresent());
-
-      assertThat(waitOfNextChild(world, newer)).isEmpty();
-    }
-  }
-
-  @Test
-  void oldestTreeGetsAConcurrencyKeyThatAPartOfANewerOneHolds() throws IOException {
-    try (var world = new SmallDiskWorld(directory, true, 2, 128 << 20)) {
-      JobOptions gpu = JobOptions.builder().concurrency(new Concurrency("gpu", 1)).build();
-      Plan tree = video(2, new Plan(SmallDiskWorld.CONVERT, 3, 7, List.of(), gpu));
-      List<JobId> jobs =
-          Stream.generate(() -> world.submit("ada", tree).orElseThrow()).limit(6).toList();
-
-      world.runUntilEnded(jobs);
-
-      assertThat(jobs).map(world::job).extracting(Job::status).containsOnly(JobStatus.SUCCEEDED);
     }
   }
 
