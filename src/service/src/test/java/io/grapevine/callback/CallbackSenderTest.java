@@ -237,7 +237,7 @@ class CallbackSenderTest {
   @CsvSource({
     "http://169.254.169.254/latest, link-local",
     "http://[::ffff:10.0.0.1]/, private",
-    "http://93.184.216.34:25/, another service",
+    "http://93.184.216.34:25/, blocked port",
     "https://ann:secret@example.org/, user name",
     "file:///etc/passwd, not an absolute http"
   })
