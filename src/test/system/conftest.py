@@ -22,6 +22,9 @@ def pytest_addoption(parser):
     add("--step", action="append", default=[], help="run only this step of a test that has steps; may be repeated")
     add("--wheel", action="append", default=[], help="install this wheel instead of building it; name both of them")
     add("--debian-image", default="debian:13", help="the image of the operator's machines (default: %(default)s)")
+    add(
+        "--earlier", action="append", default=[], type=os.path.abspath, metavar="FOLDER", help="a build to upgrade from"
+    )
     add("--model-servers", type=os.path.abspath, metavar="PROGRAM", help="the program that starts model servers")
 
     add = parser.getgroup(

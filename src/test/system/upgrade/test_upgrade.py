@@ -1,0 +1,210 @@
+"""An earlier build fills the stores of a requester and an invited worker, and is killed. This build then finishes all its work.
+
+The store has finished, waiting, running and dead jobs, a half-finished batch, half-finished trees of files, paused queues, a
+schedule, a member and rewards. Each --earlier names a folder with the grapevine.jar of a build, and with its Python package
+in the subfolder python. `.ci/nightly upgrade` builds those. The test needs root and PostgreSQL.
+"""
+
+import collections
+import contextlib
+import json
+import os
+import random
+import signal
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+import pytest
+
+from support import ROOT, http, namespaces
+from support.peers import JAR, JAVA, QUICK_START, as_arguments
+from support.postgres import Postgres
+from support.waiting import until
+
+TASKS = Path(__file__).with_name("tasks.py")
+TYPES = "split split-in-halves reverse reverse-later merge double tick hold broken".split()
+PAUSED = "reverse-later", "merge", "double"
+REWARD = 5
+Build = collections.namedtuple("Build", "jar python_path")
+CURRENT = Build(JAR, f"{ROOT}/src/python/src:{ROOT}/target/python")
+
+
+def pytest_generate_tests(metafunc):
+    metafunc.parametrize("earlier", metafunc.config.option.earlier, ids=os.path.basename)
+
+
+@pytest.mark.parametrize("store", ["sqlite", "postgres"])
+def test_work_of_an_earlier_build_finishes_after_the_upgrade(earlier, store):
+    if reason := namespaces.probe("ip link set lo up"):
+        pytest.skip(f"This machine cannot make namespaces: {reason}")
+    with tempfile.TemporaryDirectory(prefix="grapevine-upgrade-") as folder:
+        try:
+            namespaces.run(upgrade, folder, earlier, store)
+        except AssertionError:
+            subprocess.run(["tail", "-n", "40", "requester.log", "worker.log"], cwd=folder)
+            raise
+
+
+def upgrade(earlier, store):
+    """Only a peer that listens beyond loopback has members, so this runs in a network namespace."""
+    namespaces.sh("ip link set lo up")
+    with contextlib.ExitStack() as cleanup:
+        storage = cleanup.enter_context(Postgres(Path.cwd())).peer_settings() if store == "postgres" else {}
+        network = Network(storage)
+        with network.running(Build(f"{earlier}/grapevine.jar", f"{earlier}/python")):
+            work = Work(network)
+            work.begin()
+        Path("upgraded").touch()
+        with network.running(CURRENT):
+            work.check_state()
+            work.finish()
+            assert " ERROR " not in network.log(), "A peer has logged an error."
+
+
+class Network:
+    """A requester and a Python worker, which keep their folders and ports from one build to the next."""
+
+    def __init__(self, storage):
+        self.port = http.free_port()
+        self.settings = storage | {"network.listen": f"/ip4/0.0.0.0/tcp/{http.free_port()}"}
+        self.processes = []
+
+    @contextlib.contextmanager
+    def running(self, build):
+        is_new = not Path("worker").exists()
+        self.start(build, "requester", self.port, "serve", *as_arguments(self.settings))
+        until("the requester is ready", lambda: http.call(self.port, "GET", "/actuator/health/readiness")[0] == 200)
+        work = ["work", TASKS, "--concurrency", "4"]
+        if is_new:
+            invitation = self.call("POST", "network/invitations", {"types": TYPES, "children": True})["line"]
+            self.start(build, "worker", http.free_port(), *work, "--join", GRAPEVINE_INVITATION=invitation)
+        else:
+            self.start(build, "worker", http.free_port(), *work)
+        yield
+        while self.processes:
+            process = self.processes.pop(0)
+            os.killpg(process.pid, signal.SIGKILL)
+            process.wait()
+
+    def start(self, build, name, port, *words, **variables):
+        Path(name).mkdir(mode=0o700, exist_ok=True)
+        settings = as_arguments({"name": name, "network.mdns": False})
+        command = [JAVA, *QUICK_START, "-jar", build.jar, *words, *settings, f"--server.port={port}"]
+        variables |= {"PYTHONPATH": build.python_path, "GRAPEVINE_PYTHON": sys.executable, "TRIAL": os.getcwd()}
+        with open(f"{name}.log", "w") as log:
+            self.processes.append(
+                subprocess.Popen(
+                    command, cwd=name, env=os.environ | variables, stdout=log, stderr=log, start_new_session=True
+                )
+            )
+
+    def log(self):
+        return Path("requester.log").read_text() + Path("worker.log").read_text()
+
+    def exchange(self, method, path, body=None):
+        headers = {"Authorization": "Bearer " + Path("requester/data/access.key").read_text().strip()}
+        if isinstance(body, bytes):
+            headers["Content-Type"] = "application/octet-stream"
+        status, answer = http.exchange(self.port, method, path, body, headers)
+        assert status < 300, f"{method} {path}: {status} {answer[:500]}"
+        return answer
+
+    def call(self, method, path, body=None):
+        return json.loads(self.exchange(method, path, body) or "{}")
+
+    def submit(self, work_type, number, **options):
+        return self.call("POST", "jobs", {"type": work_type, "payload": number, **options})["id"]
+
+    def status(self, job):
+        return self.call("GET", f"jobs/{job}")["status"]
+
+    def await_status(self, job, status):
+        until(f"the job {job} is {status}", lambda: self.status(job) == status)
+
+    def succeeded(self, work_type):
+        return {job["id"] for job in self.call("GET", f"jobs?type={work_type}&status=SUCCEEDED")["items"]}
+
+    def children(self, parent):
+        return sorted(job["status"] for job in self.call("GET", f"jobs?parent={parent}")["items"])
+
+    def members(self):
+        return {it["peerId"]: (it["name"], it.get("types")) for it in self.call("GET", "network/members")["items"]}
+
+    def rewards(self):
+        return sum(row["reward"] for row in self.call("GET", "rewards")["items"])
+
+
+def runs():
+    return collections.Counter(Path("runs").read_text().split())
+
+
+class Work:
+    def __init__(self, network):
+        self.network = network
+        self.results = {}
+
+    def submit_file(self, work_type):
+        file = random.Random(len(self.results)).randbytes(4 * 300_000)
+        job = self.network.call("POST", f"queues/{work_type}/jobs", file)["id"]
+        self.results[job] = file[::-1]
+        return job
+
+    def submit_double(self, number, **options):
+        job = self.network.submit("double", number, **options)
+        self.results[job] = str(2 * number).encode()
+        return job
+
+    def begin(self):
+        network = self.network
+        network.call("PUT", "queues/reverse", {"reward": REWARD})
+        network.call("PUT", "queues/reverse-later", {"reward": REWARD})
+        self.dead = network.submit("broken", 1, maxAttempts=1)
+        network.await_status(self.dead, "FAILED")
+        self.finished = self.submit_file("split")
+        network.await_status(self.finished, "SUCCEEDED")
+
+        network.call("PUT", "schedules/tick", {"cron": "*/2 * * * * *", "job": {"type": "tick", "payload": 1}})
+        for work_type in PAUSED:
+            network.call("PUT", f"queues/{work_type}", {"paused": True})
+        until("the schedule has run twice", lambda: len(network.succeeded("tick")) >= 2)
+
+        first, *_ = [self.submit_double(number) for number in range(20)]
+        self.submit_double(20, delay="30s")
+        self.submit_double(21, after=[first])
+        self.unique = self.submit_double(22, uniqueKey="once")
+        before_merge, half_done = self.submit_file("split"), self.submit_file("split-in-halves")
+        until("one tree waits for its merge", lambda: network.children(before_merge) == ["QUEUED"] + 4 * ["SUCCEEDED"])
+        until("the other one is half done", lambda: network.children(half_done) == 2 * ["QUEUED"] + 2 * ["SUCCEEDED"])
+
+        self.batch = network.call("POST", "batches", {"type": "hold", "items": [0, 1, 2]})["id"]
+        until("the batch is half done", lambda: network.children(self.batch) == 2 * ["RUNNING"] + ["SUCCEEDED"])
+        self.members = network.members()
+        assert len(self.members) == 2
+
+    def check_state(self):
+        network = self.network
+        assert network.members() == self.members
+        assert network.rewards() == 10 * REWARD
+        assert network.exchange("GET", f"jobs/{self.finished}/result") == self.results[self.finished]
+        assert network.status(self.dead) == "FAILED"
+        assert network.submit("double", 22, uniqueKey="once") == self.unique
+        earlier_ticks = network.succeeded("tick")
+        until("the schedule runs again", lambda: len(network.succeeded("tick") - earlier_ticks) >= 3)
+        assert not network.succeeded("double"), "The queue is no longer paused."
+
+    def finish(self):
+        network = self.network
+        for work_type in PAUSED:
+            network.call("PUT", f"queues/{work_type}", {"paused": False})
+        self.results[network.call("POST", f"jobs/{self.dead}/retry")["id"]] = b"1"
+        for job, result in self.results.items():
+            network.await_status(job, "SUCCEEDED")
+            assert network.exchange("GET", f"jobs/{job}/result") == result
+        network.await_status(self.batch, "SUCCEEDED")
+        lines = map(json.loads, network.exchange("GET", f"batches/{self.batch}/results").splitlines())
+        assert {line["item"]: line["result"] for line in lines} == {1: 0, 2: 1, 3: 2}
+        assert network.rewards() == 12 * REWARD
+        # Only the two jobs that were killed have run twice.
+        assert runs() == {"split": 3, "reverse": 10, "reverse-later": 2, "hold-0": 1, "hold-1": 2, "hold-2": 2}
