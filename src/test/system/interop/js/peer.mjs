@@ -69,7 +69,8 @@ const host = await createLibp2p({
   services: {
     identify: identify(),
     identifyPush: identifyPush(),
-    ping: ping(),
+    // The connection monitor pings every ten seconds, and would otherwise take the only stream that the command may open.
+    ping: ping({ maxOutboundStreams: 2 }),
     ...(['service', 'limited'].includes(options.relay) && {
       relay: circuitRelayServer({ reservations: { applyDefaultLimit: options.relay === 'limited' } })
     }),
