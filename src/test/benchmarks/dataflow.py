@@ -112,8 +112,9 @@ def main():
     parser.add_argument("--link", choices=LINKS, default="far", help="default: %(default)s")
     parser.add_argument("--only", nargs="+", choices=scenarios, default=scenarios)
     parser.add_argument("--systems", nargs="+", choices=SYSTEMS, default=list(SYSTEMS))
-    parser.add_argument("--json", type=Path, default="target/dataflow.json", help="default: %(default)s")
+    parser.add_argument("--json", type=Path, help="default: target/dataflow-LINK.json")
     options = parser.parse_args()
+    output = options.json or Path(f"target/dataflow-{options.link}.json")
     round_trip, down, up, sizes = LINKS[options.link]
     results = collections.defaultdict(dict)
     figures.print_header("Scenario", "System", "Time, s", "Down, MB", "Up, MB")
@@ -129,7 +130,7 @@ def main():
                 traffic = (figures.number(way.bytes / MB / len(runs)) for way in (link.down, link.up))
                 figures.print_row(scenario, system, figures.median_and_range(runs), *traffic)
                 results[scenario][system] = runs
-                options.json.write_text(json.dumps(results, indent=2))
+                output.write_text(json.dumps(results, indent=2))
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Draws the README's picture from the results that makespan.py, distance.py and dataflow.py have left in target."""
+"""Draws the README's picture from the results that four benchmarks have left in target."""
 
 import json
 import statistics
@@ -10,8 +10,10 @@ import figures
 PANELS = [
     ("makespan", "unequal", "Unequal workers: 120 jobs on three machines"),
     ("distance", "videos", "A far worker: five jobs with 30 MB in and 6 MB out"),
-    ("dataflow", "pipeline", "A split file: 30 MB in twenty parts"),
-    ("dataflow", "shared", "A shared file: forty jobs read the same 50 MB"),
+    ("folder", "far", "A folder for a far worker: 60 files of 200 KB"),
+    ("dataflow-far", "pipeline", "A split file for a far worker: 30 MB in twenty parts"),
+    ("dataflow-far", "shared", "A shared file for a far worker: forty jobs read 50 MB"),
+    ("dataflow-near", "pipeline", "A split file on a fast link: 400 MB in twenty parts"),
 ]
 
 
@@ -21,7 +23,7 @@ def beside_best_rival(runs):
 
 
 def main():
-    figure, axes = figures.subplots(2, 2, (9.5, 2.7))
+    figure, axes = figures.subplots(3, 2, (9.5, 3.9))
     for axis, (benchmark, scenario, title) in zip(axes, PANELS, strict=True):
         results = json.loads(Path(f"target/{benchmark}.json").read_text())
         figures.draw_medians(axis, title, beside_best_rival(results[scenario]))
