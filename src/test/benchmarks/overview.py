@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Draws the README's picture from the results that four benchmarks have left in target."""
+"""Draws the README's picture from the results that the benchmarks in PANELS have left in target."""
 
 import json
 import statistics
