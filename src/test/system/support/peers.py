@@ -50,10 +50,10 @@ class Peer:
         self.jvm_options = jvm_options
         folder.mkdir(mode=0o700)
 
-    def start(self):
-        command = [JAVA, *self.jvm_options, "-jar", self.jar, *self.arguments]
+    def start(self, *arguments, **popen_options):
+        command = [JAVA, *self.jvm_options, "-jar", self.jar, *self.arguments, *arguments]
         with open(self.folder / "log", "a") as log:
-            self.process = subprocess.Popen(command, cwd=self.folder, stdout=log, stderr=log)
+            self.process = subprocess.Popen(command, cwd=self.folder, stdout=log, stderr=log, **popen_options)
 
     def stop(self, signal_number=signal.SIGKILL):
         self.process.send_signal(signal_number)

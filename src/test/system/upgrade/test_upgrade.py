@@ -19,7 +19,7 @@ from pathlib import Path
 import pytest
 
 from support import ROOT, http, namespaces
-from support.peers import JAR, JAVA, QUICK_START, as_arguments
+from support.peers import JAR, Peer, as_arguments
 from support.postgres import Postgres
 from support.waiting import until
 
@@ -43,7 +43,7 @@ def test_work_of_an_earlier_build_finishes_after_the_upgrade(earlier, store):
         try:
             namespaces.run(upgrade, folder, earlier, store)
         except AssertionError:
-            subprocess.run(["tail", "-n", "40", "requester.log", "worker.log"], cwd=folder)
+            subprocess.run(["tail", "-n", "40", "requester/log", "worker/log"], cwd=folder)
             raise
 
 
@@ -63,45 +63,43 @@ def upgrade(earlier, store):
             assert " ERROR " not in network.log(), "A peer has logged an error."
 
 
+def create_peer(name, words, settings):
+    return Peer(Path(name), [*words, *as_arguments(settings | {"name": name, "network.mdns": False})])
+
+
+def start(peer, build, *arguments, **variables):
+    """Starts the peer with an empty log, and in a process group that also holds its Python processes."""
+    (peer.folder / "log").write_text("")
+    peer.jar = build.jar
+    variables |= {"PYTHONPATH": build.python_path, "GRAPEVINE_PYTHON": sys.executable, "TRIAL": os.getcwd()}
+    peer.start(*arguments, env=os.environ | variables, start_new_session=True)
+
+
 class Network:
     """A requester and a Python worker, which keep their folders and ports from one build to the next."""
 
     def __init__(self, storage):
-        self.port = http.free_port()
-        self.settings = storage | {"network.listen": f"/ip4/0.0.0.0/tcp/{http.free_port()}"}
-        self.processes = []
+        listen = {"network.listen": f"/ip4/0.0.0.0/tcp/{http.free_port()}"}
+        self.requester = create_peer("requester", ["serve"], storage | listen)
+        self.worker = create_peer("worker", ["work", TASKS, "--concurrency", "4"], {})
+        self.port = self.requester.port
 
     @contextlib.contextmanager
     def running(self, build):
-        is_new = not Path("worker").exists()
-        self.start(build, "requester", self.port, "serve", *as_arguments(self.settings))
+        start(self.requester, build)
         until("the requester is ready", lambda: http.call(self.port, "GET", "/actuator/health/readiness")[0] == 200)
-        work = ["work", TASKS, "--concurrency", "4"]
-        if is_new:
-            invitation = self.call("POST", "network/invitations", {"types": TYPES, "children": True})["line"]
-            self.start(build, "worker", http.free_port(), *work, "--join", GRAPEVINE_INVITATION=invitation)
+        if (self.worker.folder / "data").exists():
+            start(self.worker, build)
         else:
-            self.start(build, "worker", http.free_port(), *work)
+            invitation = self.call("POST", "network/invitations", {"types": TYPES, "children": True})["line"]
+            start(self.worker, build, "--join", GRAPEVINE_INVITATION=invitation)
         yield
-        while self.processes:
-            process = self.processes.pop(0)
-            os.killpg(process.pid, signal.SIGKILL)
-            process.wait()
-
-    def start(self, build, name, port, *words, **variables):
-        Path(name).mkdir(mode=0o700, exist_ok=True)
-        settings = as_arguments({"name": name, "network.mdns": False})
-        command = [JAVA, *QUICK_START, "-jar", build.jar, *words, *settings, f"--server.port={port}"]
-        variables |= {"PYTHONPATH": build.python_path, "GRAPEVINE_PYTHON": sys.executable, "TRIAL": os.getcwd()}
-        with open(f"{name}.log", "w") as log:
-            self.processes.append(
-                subprocess.Popen(
-                    command, cwd=name, env=os.environ | variables, stdout=log, stderr=log, start_new_session=True
-                )
-            )
+        for peer in self.requester, self.worker:
+            os.killpg(peer.process.pid, signal.SIGKILL)
+            peer.process.wait()
 
     def log(self):
-        return Path("requester.log").read_text() + Path("worker.log").read_text()
+        return Path("requester/log").read_text() + Path("worker/log").read_text()
 
     def exchange(self, method, path, body=None):
         headers = {"Authorization": "Bearer " + Path("requester/data/access.key").read_text().strip()}
