@@ -5,6 +5,13 @@ source .ci/steps.sh
 source .ci/tools.sh
 image=grapevine:ci
 logs=target
+declare -A images=(
+  [debian]=debian:13
+  [postgres]=$(sed -n 's/.*POSTGRES_IMAGE:-\(.*\)}/\1/p' docker-compose.postgres.yml)
+  [python]=python:3.13-slim
+  [seaweedfs]=chrislusf/seaweedfs:4.18
+  [temurin]=$(sed -n 's/^ARG JRE_IMAGE=//p' Dockerfile)
+)
 # Go's own installer and .ci/tools.sh use these folders. A Go from 1.21 on then fetches the release that go.mod names.
 export PATH=$PATH:/usr/local/go/bin:$HOME/.local/bin GOTOOLCHAIN=auto
 
@@ -69,6 +76,7 @@ install_programs() {
   has tesseract || packages+=(tesseract-ocr)
   has ffmpeg || packages+=(ffmpeg)
   has jq || packages+=(jq)
+  has debootstrap || packages+=(debootstrap)
   has_postgres >/dev/null || packages+=(postgresql)
   if [ ${#packages[@]} -gt 0 ] && has apt-get; then
     apt-get update -q && DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends "${packages[@]}" || return
@@ -103,6 +111,9 @@ system_test() { prepare venv && logged target/venv/bin/pytest "src/test/system/$
 
 prepare_jar() { maven package -DskipTests; }
 
+# The first build of go-libp2p can take longer than the timeout of the test that needs it.
+prepare_go-peer() { nice go build -C src/test/system/interop/go -o "$PWD/target/interop/go-peer" .; }
+
 prepare_wheels() {
   needs_pip && prepare jar && GRAPEVINE_JAR=from-target python3 -m pip wheel -q --no-deps --wheel-dir target src/python src/python/launcher
 }
@@ -116,11 +127,26 @@ with_buildkit() {
   "$@"
 }
 
+# Gets these entries of "images" into the engine, and replaces each that cannot be pulled with its stand-in.
+# GitHub can reach the registries, so there a failed pull means a wrong name, which a stand-in would hide.
+needs_images() {
+  local key
+  needs Docker start_engine || return
+  for key; do
+    if [[ ${images[$key]} != grapevine-stand-in/* ]] && ! docker image inspect "${images[$key]}" >/dev/null 2>&1 && ! docker pull -q "${images[$key]}"; then
+      [ -z "${GITHUB_ACTIONS:-}" ] || return
+      needs "the image ${images[$key]}, or root to build a stand-in" is_root && .ci/stand-in "$key" || return
+      images[$key]=grapevine-stand-in/$key
+      if [ "$key" = temurin ]; then export JDK_IMAGE=${images[$key]} JRE_IMAGE=${images[$key]}; fi
+    fi
+    if [[ ${images[$key]} = grapevine-stand-in/* ]]; then record omitted "$name: the public image of $key, for which it used a stand-in"; fi
+  done
+}
+
 build_image() {
-  local base=() java
+  needs_images temurin || return
   touch target/grapevine.jar # A reproducible build dates every jar alike, and Docker would take a new one of the same size for the old one.
-  if java=$(local_java_image); then base=(--build-arg "JDK_IMAGE=$java" --build-arg "JRE_IMAGE=$java"); fi
-  with_buildkit docker build --build-arg JAR=from-target --tag "$image" "${base[@]}" \
+  with_buildkit docker build --build-arg JAR=from-target --build-arg JDK_IMAGE --build-arg JRE_IMAGE --tag "$image" \
     --build-arg "VERSION=$(sed -n 's/^build.version=//p' src/app/target/classes/META-INF/build-info.properties)" \
     --build-arg "REVISION=$(git rev-parse HEAD 2>/dev/null || echo unknown)" .
 }

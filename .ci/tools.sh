@@ -30,9 +30,6 @@ install_seaweedfs() {
     mkdir -p "$HOME/.local/bin" && ln -sf "$folder/bin/weed" "$HOME/.local/bin/weed"
 }
 
-# Prints the name of the image that stands in for Temurin's, and fails if the engine has none.
-local_java_image() { docker image inspect local/jdk:25 >/dev/null 2>&1 && echo local/jdk:25; }
-
 model_servers_program() { if has_tool llm; then echo "$tools/llm"; fi; }
 
 can_start_cluster() { has_tool kubernetes/up || { has kind && has kubectl; }; }
