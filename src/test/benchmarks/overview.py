@@ -9,10 +9,12 @@ import figures
 
 PANELS = [
     ("makespan", "unequal", "Unequal workers: 120 jobs on three machines"),
+    ("distance", "short", "A far worker that has just started: 320 short jobs"),
     ("distance", "videos", "A far worker: five jobs with 30 MB in and 6 MB out"),
+    ("dataflow-far", "shared", "A far worker: forty jobs share a file of 50 MB"),
     ("folder", "far", "A folder for a far worker: 60 files of 200 KB"),
+    ("folder", "near", "The same folder on a fast link"),
     ("dataflow-far", "pipeline", "A split file for a far worker: 30 MB in twenty parts"),
-    ("dataflow-far", "shared", "A shared file for a far worker: forty jobs read 50 MB"),
     ("dataflow-near", "pipeline", "A split file on a fast link: 400 MB in twenty parts"),
 ]
 
@@ -23,7 +25,7 @@ def beside_best_rival(runs):
 
 
 def main():
-    figure, axes = figures.subplots(3, 2, (9.5, 3.9))
+    figure, axes = figures.subplots(4, 2, (9.5, 5))
     for axis, (benchmark, scenario, title) in zip(axes, PANELS, strict=True):
         results = json.loads(Path(f"target/{benchmark}.json").read_text())
         figures.draw_medians(axis, title, beside_best_rival(results[scenario]))
