@@ -17,6 +17,7 @@ import io.grapevine.coordination.monitoring.CoordinationListener;
 import io.grapevine.coordination.monitoring.CoordinationListener.Dropped;
 import io.grapevine.coordination.store.HistoryWriter;
 import io.grapevine.coordination.store.JobStore;
+import io.grapevine.coordination.tree.ChildPolicy;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.StoreFault;
 import io.grapevine.coordination.store.JobFiles;
+import io.grapevine.coordination.store.JobStore;
 import io.grapevine.files.DiskFullException;
 import io.grapevine.files.FileChangedException;
 import io.grapevine.files.FileFolder;
