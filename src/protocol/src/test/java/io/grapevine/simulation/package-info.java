@@ -1,10 +1,8 @@
 /**
- * A deterministic world in which the production cores of many peers meet every fault that a network
- * and other peers can bring. {@link io.grapevine.simulation.Simulation} draws a world from a seed,
- * {@link io.grapevine.simulation.World} is its time, {@link io.grapevine.simulation.Network} its
- * links, {@link io.grapevine.simulation.SimulatedPeer} one peer with its {@link
- * io.grapevine.simulation.Disk}, and {@link io.grapevine.simulation.Safety} watches every step of
- * all of them.
+ * A deterministic simulation, in which the production cores of many peers meet the faults of a
+ * network and of other peers. {@link io.grapevine.simulation.World} is its clock. The rest is in
+ * the tests of the module {@code peer}: {@code Simulation} draws a world from a seed, {@code
+ * Network} has its links, {@code SimulatedPeer} is one peer, and {@code Safety} checks every step.
  */
 @NullMarked
 package io.grapevine.simulation;
