@@ -7,7 +7,8 @@ run                           a `worker` ran a `job` with its `payload` from `at
 hook                          a webhook has arrived; it is `genuine` if its signature is right
 fault                         a `target` was faulty from `began` to `at`
 silent, unready               a schedule or a peer has not recovered from the faults
-final                         the `views` that the requesters have of a `job` at the end
+final                         the `views` that the requesters of its store have of a `job` at the end
+heard                         the `status` that a requester of another store shows for a `job` at the end
 download                      a `part` of a `job` at the end, which is its payload or result: the `value` and its `files`
 leftovers                     `what` the stores still have of files after all jobs were deleted
 """

@@ -274,5 +274,10 @@ def test_last_step_must_wait_for_all_children():
     assert violated(parent() + FIRST + SECOND + member("e", 33, 41, LAST)) == {"last_step"}
 
 
+def test_outcome_must_be_the_same_at_a_requester_of_another_store():
+    assert violated(job("b", 30, 40, [{"kind": "heard", "status": "FAILED"}])) == set()
+    assert violated(job("b", 30, 40, [{"kind": "heard", "status": "SUCCEEDED"}])) == {"outcome"}
+
+
 def test_results_of_children_must_keep_their_order():
     assert violated(parent(result={"json": LAST | {"results": [TWO, ONE]}}) + FIRST + SECOND + STEP) == {"outcome"}

@@ -57,9 +57,17 @@ class Workload:
         for peer in self.cluster.requesters:
             self._end_schedule(peer, healed)
         wait_for(self._resume_and_see_if_drained, 120 * self.options.slow)
-        for job in self.cluster.stored_jobs():
-            views = [peer.insist("GET", f"jobs/{job['id']}") for peer in self.cluster.requesters]
-            self.recorder.record("final", job=job["id"], views=views)
+        for owner in self.cluster.one_for_each_store():
+            for job in owner.jobs():
+                self._record_views(job["id"], self.cluster.sharing_store_with(owner))
+
+    def _record_views(self, job_id, replicas):
+        """A requester of another store has only the outcome, unless it was down when that was broadcast."""
+        views = {peer: peer.insist("GET", f"jobs/{job_id}") for peer in self.cluster.requesters}
+        self.recorder.record("final", job=job_id, views=[views.pop(peer) for peer in replicas])
+        for view in views.values():
+            if view.get("type") != "/problems/job-not-found":
+                self.recorder.record("heard", job=job_id, status=view["status"])
 
     def download_files(self):
         """Records the files of all payloads and results, as far as the requesters still have them."""
