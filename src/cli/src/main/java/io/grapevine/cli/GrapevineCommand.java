@@ -59,6 +59,16 @@ public final class GrapevineCommand {
    * @return the exit code: 0 for success, 1 for a failure, and 2 for a usage error
    */
   public int run(String... arguments) {
+    for (int i = 0; i < arguments.length; i++) {
+      // The JVM replaces bytes that it cannot decode. Do not print the argument: it may be a
+      // secret.
+      if (arguments[i].indexOf('\uFFFD') >= 0) {
+        terminal.note(
+            "Argument %s is not valid in your locale's encoding, or that locale is not installed. Write it in UTF-8, and set LC_ALL=C.UTF-8."
+                .formatted(i + 1));
+        return ExitCode.USAGE;
+      }
+    }
     List<String> words = new ArrayList<>(List.of(arguments));
     if (words.stream().allMatch(Settings::isSetting)) {
       words.addFirst("serve");

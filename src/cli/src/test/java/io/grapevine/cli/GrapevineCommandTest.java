@@ -60,6 +60,14 @@ class GrapevineCommandTest {
             List.of(), List.of("--a.b=c d=${e}", "--debug"), List.of("--server.port=9090"));
   }
 
+  @Test
+  void argumentThatTheLocaleCouldNotDecodeIsRefused() {
+    assertThat(user.run("work", "--type", "t", "--", "sed", "s/M\uFFFDller/X/")).isEqualTo(2);
+
+    assertThat(user.err()).contains("Argument 6", "LC_ALL=C.UTF-8").doesNotContain("ller");
+    assertThat(user.starts).isEmpty();
+  }
+
   @ParameterizedTest
   @CsvSource({
     "--version, Grapevine",

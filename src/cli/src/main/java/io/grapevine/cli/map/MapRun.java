@@ -190,8 +190,8 @@ final class MapRun {
   private Digest digestOf(MapInput input) throws FileFailedException, InterruptedException {
     if (!MapInput.isDecodable(input.file())) {
       throw new FileFailedException(
-          "The file name is not valid in your locale's encoding. Rename the file, or change the"
-              + " locale.");
+          "The file name is not valid in your locale's encoding. Rename the file, or set"
+              + " LC_ALL=C.UTF-8 if its name is in UTF-8.");
     }
     readers.acquire();
     try {

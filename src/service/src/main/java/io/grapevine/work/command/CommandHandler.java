@@ -24,6 +24,7 @@ import io.grapevine.work.WorkResult;
 import java.io.File;
 import java.io.IOException;
 import java.io.Reader;
+import java.nio.charset.Charset;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -66,22 +67,7 @@ public final class CommandHandler implements ReadinessReporter {
   private static final String NO_PROGRAM =
       "the command cannot be started: its program was not found";
 
-  /**
-   * The time between SIGTERM and SIGKILL. It must be shorter than the grace period of an
-   * interrupted handler.
-   */
-  private static final Duration STOP_GRACE = Duration.ofSeconds(4);
-
   private static final Duration LAST_OUTPUT_WAIT = Duration.ofSeconds(1);
-
-  /**
-   * Command prefix from util-linux, if available. It ensures that Ctrl+C reaches only the peer, and
-   * that the command is killed if the peer dies.
-   */
-  private static final List<String> DETACHED =
-      isProgram("setsid") && isProgram("setpriv")
-          ? List.of("setsid", "setpriv", "--pdeathsig", "KILL", "--")
-          : List.of();
 
   /**
    * Matches an output line that reports an error. Indented lines are excluded, because they are
@@ -130,10 +116,18 @@ public final class CommandHandler implements ReadinessReporter {
 
   /**
    * @param startDirectory the absolute path against which relative paths are resolved
-   * @throws IllegalArgumentException if the program is not installed
+   * @throws IllegalArgumentException if the program is not installed, or an argument cannot be
+   *     passed to it in the locale's encoding
    */
   public CommandHandler(
       WorkType type, List<String> arguments, int concurrency, Path startDirectory) {
+    // ProcessBuilder would silently replace the other characters with question marks.
+    Charset encoding = Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8"), UTF_8);
+    if (!encoding.newEncoder().canEncode(String.join(" ", arguments))) {
+      throw new IllegalArgumentException(
+          "the command of %s has characters that the locale's encoding (%s) lacks. Start the worker with LC_ALL=C.UTF-8."
+              .formatted(type, encoding));
+    }
     Optional<Path> program =
         arguments.isEmpty() ? Optional.empty() : findProgram(arguments.getFirst(), startDirectory);
     if (program.isEmpty()) {
@@ -180,7 +174,7 @@ public final class CommandHandler implements ReadinessReporter {
         .findFirst();
   }
 
-  private static boolean isProgram(String name) {
+  static boolean isProgram(String name) {
     return findProgram(name, Path.of("")).isPresent();
   }
 
@@ -411,7 +405,7 @@ public final class CommandHandler implements ReadinessReporter {
     return suffix.isEmpty() && stem.contains(".") ? inputName : stem + suffix;
   }
 
-  private Process start(Layout layout, Path output, int slot, WorkContext job) {
+  private CommandProcesses start(Layout layout, Path output, int slot, WorkContext job) {
     Path input = layout.input();
     ProcessBuilder command = command(input, job).directory(layout.working().toFile());
     command.environment().put("PWD", layout.working().toString());
@@ -433,7 +427,7 @@ public final class CommandHandler implements ReadinessReporter {
     }
     try {
       command.environment().put("GRAPEVINE_FILES", job.folder().toString());
-      return command.start();
+      return CommandProcesses.start(command);
     } catch (IOException failed) {
       throw notStarted(failed, job);
     }
@@ -494,7 +488,7 @@ public final class CommandHandler implements ReadinessReporter {
   }
 
   private ProcessBuilder command(Path input, WorkContext job) {
-    List<String> words = new ArrayList<>(DETACHED);
+    List<String> words = new ArrayList<>();
     for (String argument : arguments) {
       words.add(
           argument
@@ -508,26 +502,31 @@ public final class CommandHandler implements ReadinessReporter {
     return TaskEnvironment.withoutSettings(new ProcessBuilder(words));
   }
 
-  private void await(Process process, WorkContext job) throws IOException, InterruptedException {
+  private static void await(CommandProcesses processes, WorkContext job)
+      throws IOException, InterruptedException {
+    boolean hasSucceeded = false;
     try {
-      process.getOutputStream().close();
-      Reader log =
-          suffixOf("output").isPresent() ? process.inputReader(UTF_8) : process.errorReader(UTF_8);
       AtomicReference<String> lastOutput = new AtomicReference<>("");
       Thread reader =
           Thread.ofPlatform()
               .daemon()
               .name("grapevine-command-log")
-              .start(() -> copy(log, job, lastOutput));
-      int exitCode = process.waitFor();
-      // Limit the wait, because an orphaned child process may keep the pipe open.
+              .start(() -> copy(processes.log(), job, lastOutput));
+      int exitCode =
+          processes.waitFor(name -> job.log("Waiting for the background process " + name + ".\n"));
+      // Limit the wait, because another process may keep the pipe open.
       var _ = reader.join(LAST_OUTPUT_WAIT);
       if (exitCode != 0) {
         throw failure(exitCode, Objects.requireNonNull(lastOutput.get()).strip());
       }
+      hasSucceeded = true;
     } finally {
-      if (process.isAlive()) {
-        stop(process);
+      try {
+        if (!hasSucceeded) {
+          processes.stop();
+        }
+      } finally {
+        processes.closeLog();
       }
     }
   }
@@ -561,19 +560,6 @@ public final class CommandHandler implements ReadinessReporter {
       }
     } catch (IOException _) {
       // The process was killed.
-    }
-  }
-
-  private static void stop(Process process) throws InterruptedException {
-    List<ProcessHandle> all =
-        Stream.concat(Stream.of(process.toHandle()), process.descendants()).toList();
-    all.forEach(ProcessHandle::destroy);
-    try {
-      var _ = process.waitFor(STOP_GRACE);
-    } finally {
-      Stream.concat(all.stream(), process.descendants())
-          .toList()
-          .forEach(ProcessHandle::destroyForcibly);
     }
   }
 }

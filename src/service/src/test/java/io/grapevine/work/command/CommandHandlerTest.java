@@ -17,15 +17,19 @@ import io.grapevine.testing.JobSamples;
 import io.grapevine.work.TestContext;
 import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.WorkResult;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.FutureTask;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -273,6 +277,57 @@ class CommandHandlerTest {
     await().until(() -> ProcessHandle.of(Long.parseLong(child)).isEmpty());
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"echo late", "echo late > {output}"})
+  @EnabledOnOs(OS.LINUX)
+  void resultIsReadOnlyWhenTheBackgroundProcessesHaveEndedToo(String write) throws Exception {
+    Path resume = folder.resolve("resume");
+    // Writing to the log would end the process with SIGPIPE if the log had been closed.
+    String script =
+        "(until [ -e %s ]; do sleep 0.01; done; seq 100000 >&2 && %s) &".formatted(resume, write);
+    var run = new FutureTask<>(() -> handler("sh", "-c", script).run(job));
+    Thread.ofPlatform().start(run);
+    await().until(() -> run.isDone() || job.logged().toString().contains("Waiting for"));
+
+    Files.createFile(resume);
+
+    assertThat(textOf(run.get())).isEqualTo("late\n");
+    assertThat(job.logged().toString()).endsWith("\n100000\n");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  @EnabledOnOs(OS.LINUX)
+  void backgroundProcessEndsWithAnInterruptedOrFailedCommand(int exitCode) throws Exception {
+    String script = "sleep 600 & echo $! > %s/pid; exit %s".formatted(folder, exitCode);
+    var run = new FutureTask<>(() -> handler("sh", "-c", script).run(job));
+    Thread thread = Thread.ofPlatform().start(run);
+    await().until(() -> run.isDone() || job.logged().toString().contains("Waiting for"));
+
+    thread.interrupt();
+
+    assertThatThrownBy(run::get)
+        .hasCauseInstanceOf(exitCode == 0 ? InterruptedException.class : WorkFailedException.class);
+    await().until(() -> !isRunning(folder.resolve("pid")));
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void daemonInASessionOfItsOwnIsNeitherAwaitedNorStopped() throws Exception {
+    Path pid = folder.resolve("pid");
+
+    handler("sh", "-c", "setsid sleep 600 & echo $! > " + pid).run(job);
+
+    assertThat(isRunning(pid)).isTrue();
+    processOf(pid).ifPresent(ProcessHandle::destroy);
+  }
+
+  @Test
+  void argumentThatTheLocaleCannotEncodeIsRefusedAtTheStart() {
+    // No encoding has a lone surrogate, so this holds in every locale.
+    assertThatThrownBy(() -> handler("echo", "\uD800")).hasMessageContaining("LC_ALL=C.UTF-8");
+  }
+
   @Test
   void missingProgramIsRefusedAtTheStart() {
     assertThatThrownBy(() -> handler("no-such-program")).hasMessageContaining("was not found");
@@ -305,6 +360,15 @@ class CommandHandlerTest {
 
     Files.createSymbolicLink(program, Path.of("/bin/sh"));
     await().until(() -> handler.readiness(Requirements.NONE).equals(Readiness.READY));
+  }
+
+  private static Optional<ProcessHandle> processOf(Path pidFile) throws IOException {
+    return ProcessHandle.of(Long.parseLong(Files.readString(pidFile).strip()));
+  }
+
+  /** A zombie, which may never be reaped in a container, has no command. */
+  private static boolean isRunning(Path pidFile) throws IOException {
+    return processOf(pidFile).flatMap(process -> process.info().command()).isPresent();
   }
 
   private static TestContext jobWithFile(String name) {

@@ -1,0 +1,159 @@
+package io.grapevine.work.command;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.File;
+import java.io.FileInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.Reader;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * The processes of one run of a command. A command can exit while a background process is still
+ * writing its result, as in {@code sort > >(gzip > out.gz)}. So on Linux each run has a session of
+ * its own (see setsid(2)), and ends when the last process of that session has exited. A daemon
+ * leaves the session, and is not waited for. Elsewhere, a run ends with its first process.
+ */
+final class CommandProcesses {
+  /**
+   * The time between SIGTERM and SIGKILL. It must be shorter than the grace period of an
+   * interrupted handler.
+   */
+  private static final Duration STOP_GRACE = Duration.ofSeconds(4);
+
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
+  private static final Path PROC = Path.of("/proc");
+
+  private static final boolean HAS_SESSIONS =
+      Files.exists(PROC.resolve("self/stat"))
+          && Stream.of("setsid", "setpriv", "cat").allMatch(CommandHandler::isProgram);
+
+  private final Process first;
+  private final Reader log;
+
+  /** The process that passes the log on, if any. */
+  private final Optional<Process> relay;
+
+  private record Member(long pid, String name) {}
+
+  private CommandProcesses(Process first, Reader log, Optional<Process> relay) {
+    this.first = first;
+    this.log = log;
+    this.relay = relay;
+  }
+
+  /**
+   * Starts a command. Its log is its stdout if the error stream is merged into that, and otherwise
+   * its stderr.
+   */
+  static CommandProcesses start(ProcessBuilder command) throws IOException {
+    boolean isMerged = command.redirectErrorStream();
+    if (!HAS_SESSIONS) {
+      Process first = command.start();
+      Reader log = isMerged ? first.inputReader(UTF_8) : first.errorReader(UTF_8);
+      return new CommandProcesses(first, log, Optional.empty());
+    }
+    // The JDK closes the pipes of a process when it exits, so a background process would die of
+    // SIGPIPE when it logs. The pipe into cat stays open until its last writer has closed it.
+    Process relay = new ProcessBuilder(inNewSession(List.of("cat"))).start();
+    try (OutputStream _ = relay.getOutputStream()) {
+      File pipe = PROC.resolve(relay.pid() + "/fd/0").toFile();
+      command.command(inNewSession(command.command()));
+      Process first =
+          (isMerged ? command.redirectOutput(pipe) : command.redirectError(pipe)).start();
+      return new CommandProcesses(first, relay.inputReader(UTF_8), Optional.of(relay));
+    }
+  }
+
+  /** Ctrl+C then reaches only the peer, and the program is killed if the peer dies. */
+  private static List<String> inNewSession(List<String> program) {
+    return Stream.concat(
+            Stream.of("setsid", "setpriv", "--pdeathsig", "KILL", "--"), program.stream())
+        .toList();
+  }
+
+  Reader log() {
+    return log;
+  }
+
+  /**
+   * Returns the exit code of the first process. If that is 0, waits for the other processes too.
+   *
+   * @param waitingFor gets the name of a background process before the wait for it
+   */
+  int waitFor(Consumer<String> waitingFor) throws IOException, InterruptedException {
+    first.getOutputStream().close();
+    int exitCode = first.waitFor();
+    for (List<Member> left; exitCode == 0 && !(left = members()).isEmpty(); ) {
+      waitingFor.accept(left.getFirst().name());
+      while (member(left.getFirst().pid()).isPresent()) {
+        Thread.sleep(POLL_INTERVAL);
+      }
+    }
+    return exitCode;
+  }
+
+  /** Closes the log, which a daemon might otherwise keep open forever. */
+  void closeLog() {
+    relay.ifPresent(process -> process.toHandle().destroyForcibly());
+  }
+
+  /** Sends SIGTERM to all processes, and SIGKILL once the first has exited or its time is up. */
+  void stop() throws IOException, InterruptedException {
+    List<ProcessHandle> all = all();
+    all.forEach(ProcessHandle::destroy);
+    try {
+      var _ = first.waitFor(STOP_GRACE);
+    } finally {
+      Stream.concat(all.stream(), all().stream()).forEach(ProcessHandle::destroyForcibly);
+    }
+  }
+
+  private List<ProcessHandle> all() throws IOException {
+    return Stream.concat(
+            Stream.concat(Stream.of(first.toHandle()), first.descendants()),
+            members().stream().flatMap(member -> ProcessHandle.of(member.pid()).stream()))
+        .distinct()
+        .toList();
+  }
+
+  private List<Member> members() throws IOException {
+    List<Member> members = new ArrayList<>();
+    if (HAS_SESSIONS) {
+      // Check each process while listing, so that one which forks and exits cannot hide its child.
+      try (DirectoryStream<Path> processes = Files.newDirectoryStream(PROC, "[0-9]*")) {
+        for (Path process : processes) {
+          member(Long.parseLong(process.toFile().getName())).ifPresent(members::add);
+        }
+      }
+    }
+    return members;
+  }
+
+  /** Returns a process if it is in this session and no zombie. The format is proc_pid_stat(5). */
+  private Optional<Member> member(long pid) {
+    String stat;
+    // Unlike a channel, this stream does not fail when the thread is interrupted.
+    try (InputStream in = new FileInputStream(PROC + "/" + pid + "/stat")) {
+      stat = new String(in.readAllBytes(), ISO_8859_1);
+    } catch (IOException _) {
+      return Optional.empty(); // The process has exited.
+    }
+    int endOfName = stat.lastIndexOf(')');
+    String[] fields = stat.substring(endOfName + 2).split(" ", 5); // state, parent, group, session
+    return !fields[0].equals("Z") && Long.parseLong(fields[3]) == first.pid()
+        ? Optional.of(new Member(pid, stat.substring(stat.indexOf('(') + 1, endOfName)))
+        : Optional.empty();
+  }
+}
