@@ -19,6 +19,7 @@ import org.slf4j.LoggerFactory;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.NoUniqueBeanDefinitionException;
+import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.validation.annotation.Validated;
 import tools.jackson.databind.JavaType;
@@ -43,12 +44,17 @@ final class PayloadValidator {
    */
   private final boolean validatesMethod;
 
+  /** The groups for method validation, which come from the method's own @Validated. */
+  private final Class<?>[] methodGroups;
+
   private PayloadValidator(
       Validator validator, Method method, Class<?> @Nullable [] groups, boolean validatesMethod) {
     this.validator = validator;
     this.method = method;
     this.groups = groups;
     this.validatesMethod = validatesMethod;
+    Validated validated = AnnotationUtils.findAnnotation(method, Validated.class);
+    this.methodGroups = validated == null ? new Class<?>[0] : validated.value();
   }
 
   /**
@@ -125,7 +131,7 @@ final class PayloadValidator {
       Object target = AopProxyUtils.getSingletonTarget(bean);
       validator
           .forExecutables()
-          .validateParameters(target == null ? bean : target, method, arguments)
+          .validateParameters(target == null ? bean : target, method, arguments, methodGroups)
           // Strip the method and parameter names from the path, since they mean nothing to clients.
           .forEach(it -> errors.add(describe(it, "^[^.]+\\.[^.\\[]+\\.?")));
     }

@@ -80,6 +80,10 @@ class JobHandlerTest {
 
   record Order(@Min(1) int quantity, @NotNull Path scan) {}
 
+  interface Create {}
+
+  record Item(@NotNull(groups = Create.class) String name) {}
+
   abstract static class Describer<T> {
     @JobHandler("inherited")
     String describe(T payload) {
@@ -107,6 +111,10 @@ class JobHandlerTest {
 
     @JobHandler(value = "grouped", maxAttempts = 1)
     void grouped(JobContext job, @Validated Order order) {}
+
+    @JobHandler(value = "items", maxAttempts = 1)
+    @Validated(Create.class)
+    void items(List<@Valid Item> items) {}
 
     @JobHandler("declined")
     void declined() {
@@ -408,6 +416,7 @@ class JobHandlerTest {
           use-case | {"quantity":1} | The payload is invalid: scan must not be null
           use-case | null | The payload is invalid: it must not be null
           names   | ["a"," "]           | [1] must not be blank
+          items   | [{}]                | [0].name must not be null
           grouped | {"quantity":1}      | The payload is invalid: scan must not be null
           """)
   void payloadThatIsInvalidOrUnreadableIsRejectedWithItsField(
