@@ -113,7 +113,7 @@ spec:
           value: {{ join "," . | quote }}
         {{- end }}
         {{- /* The requesters' meters and rewards sum the pods that have the same attribute "pool". */}}
-        {{- if and $group.pool (not (regexMatch `(?i)["._]pool"` (toJson (list $group.configuration $group.extraEnv)))) }}
+        {{- if and $group.pool (not (regexMatch `(?i)attributes([._]|":\{[^{}]*")pool"` (toJson (list $group.configuration $group.extraEnv)))) }}
         - name: GRAPEVINE_WORKER_ATTRIBUTES_POOL
           value: {{ $group.pool | quote }}
         {{- end }}

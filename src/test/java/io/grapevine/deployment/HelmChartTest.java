@@ -419,6 +419,19 @@ class HelmChartTest {
         .isEqualTo("grapevine/pool");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "configuration.spring.task.execution.pool.core-size, default",
+    "configuration.grapevine.worker.attributes.pool, ''",
+    "configuration.grapevine\\.worker\\.attributes\\.pool, ''"
+  })
+  void poolIsNamedInAnAttributeUnlessItsSettingsHaveThatAttribute(String setting, String expected) {
+    List<JsonNode> objects = helm.render("--set-string", "workers.default." + setting + "=4");
+
+    assertThat(environment(one(objects, "Deployment"), "GRAPEVINE_WORKER_ATTRIBUTES_POOL"))
+        .isEqualTo(expected);
+  }
+
   @Test
   void autoscalingThatCannotWorkIsRefused() {
     String pool = "workers.default.autoscaling.enabled=true,workers.default.autoscaling.";
