@@ -51,6 +51,9 @@ class Call {
     expect(2L, pages.getCount());
     expect("two", download(files, split.getId(), pages.getPages().get(1)));
     System.out.println(split.getStatus() + " " + pages.getPages());
+
+    var greeting = new WorkApi.SubmitGreetRequest().body("Ada").prefer("wait=25");
+    expect("Hello, Ada", work.submitGreet(greeting).getResult().getJson());
   }
 
   static String download(FilesApi files, UUID job, String link) throws IOException {

@@ -1,4 +1,4 @@
-"""A Python task that takes and returns a record with files."""
+"""Python tasks that take and return a record with files, and a lone string."""
 
 from pathlib import Path
 
@@ -20,3 +20,8 @@ def split(text: Path, prefix: str = "page") -> Pages:
     for page, line in zip(pages, lines, strict=True):
         page.write_text(line)
     return Pages(count=len(pages), note=None, pages=pages)
+
+
+@task
+def greet(name: str) -> str:
+    return f"Hello, {name}"

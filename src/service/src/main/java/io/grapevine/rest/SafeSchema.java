@@ -276,7 +276,11 @@ final class SafeSchema {
         copy.putArray("enum").addAll(choices);
       }
     }
-    if (matchesType(source.path("default"), copy) && isPlain(source.path("default"))) {
+    // A generator gives such a member a class like LocalDate, but pastes its default as a string.
+    boolean isFormatted = source.path("default").isString() && copy.has("format");
+    if (matchesType(source.path("default"), copy)
+        && isPlain(source.path("default"))
+        && !isFormatted) {
       spend(source.path("default").toString().length());
       copy.set("default", source.get("default"));
     }

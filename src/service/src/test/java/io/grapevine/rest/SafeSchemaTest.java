@@ -28,6 +28,7 @@ class SafeSchemaTest {
           {"type":"number","default":1e999,"maximum":"9","minimum":1}    | {"type":"number","minimum":1}
           {"anyOf":[{"type":"integer"},{"type":"null"}],"default":3}     | {"type":"integer","default":3}
           {"enum":["a",null]}                                            | {"type":"string","enum":["a"]}
+          {"type":"string","format":"date","default":"2024-01-01"}       | {"type":"string","format":"date"}
           {"type":"string","format":"path","default":"/etc/passwd"}      | {"type":"string","format":"binary"}
           {"description":"<b>"}                                          | {"description":"<p>&#60;b&#62;</p>"}
           """)
