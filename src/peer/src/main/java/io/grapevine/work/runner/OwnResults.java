@@ -28,8 +28,8 @@ import java.util.function.LongSupplier;
  *
  * <p>Runs that would fit individually can still fill the disk together. An additional run of a type
  * therefore starts only if there is space for the payloads and results of all its runs. If they
- * fill the disk anyway, the type runs one job at a time until one succeeds and its result size is
- * known. Thread-safe.
+ * fill the disk anyway, the type runs one job at a time until a result fits and its size is known.
+ * Thread-safe.
  */
 final class OwnResults {
   private static final int MAX_JOBS = 10_000;
@@ -40,10 +40,7 @@ final class OwnResults {
   /** For each job that has run out of disk space, the number of bytes to free for its next run. */
   private final Map<JobId, Long> needs = Collections.synchronizedMap(new BoundedMap<>(MAX_JOBS));
 
-  /**
-   * The work types whose concurrent runs filled the disk, and that have had no successful run
-   * since.
-   */
+  /** The work types whose runs filled the disk, and that have had no result since which fitted. */
   private final Set<WorkType> crowded = ConcurrentHashMap.newKeySet();
 
   OwnResults(FileFolder folder) {
@@ -76,10 +73,8 @@ final class OwnResults {
     if (count <= 1) {
       return false;
     }
-    DiskQuota quota = folder.quota();
-    long space =
-        quota.diskSpace().forFiles() + quota.reclaimer().evictableBytes(Purpose.ACCEPTED_JOB);
-    return isCrowded || each * count > space;
+    // The reserve does not count, because the result of a split job is discarded if it lies there.
+    return isCrowded || each * count > folder.quota().spaceLeft();
   }
 
   /**
@@ -113,12 +108,16 @@ final class OwnResults {
   }
 
   void succeeded(WorkType type, Content result) {
-    crowded.remove(type);
     DiskQuota quota = folder.quota();
-    // Ignore a result that can never fit, or later jobs would wait for that much space.
-    if (result.hasBlobs() && quota.spaceLeft() + quota.reclaimer().expiringBytes() >= 0) {
+    if (!result.hasBlobs()) {
+      crowded.remove(type);
+      latestSizes.remove(type);
+    } else if (quota.spaceLeft() + quota.reclaimer().expiringBytes() >= 0) {
+      crowded.remove(type);
       latestSizes.put(type, result.size());
     } else {
+      // This result may never fit, so later jobs must not wait for that much space.
+      crowded.add(type);
       latestSizes.remove(type);
     }
   }

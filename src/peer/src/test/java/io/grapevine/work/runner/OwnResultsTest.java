@@ -56,12 +56,21 @@ class OwnResultsTest {
   }
 
   @Test
-  void furtherRunNeedsSpaceForThePayloadsAndResultsOfAll() {
-    disk.room = 0;
-    long fitting = folder.quota().diskSpace().forFiles() / (2 * SIZE);
+  void furtherRunNeedsSpaceAboveTheReserveForThePayloadsAndResultsOfAll() {
+    disk.room = 3 * 2 * SIZE;
 
-    assertThat(results.exceedsDiskSpace(ECHO, RESULT, () -> fitting)).isFalse();
-    assertThat(results.exceedsDiskSpace(ECHO, RESULT, () -> fitting + 1)).isTrue();
+    assertThat(results.exceedsDiskSpace(ECHO, RESULT, () -> 3)).isFalse();
+    assertThat(results.exceedsDiskSpace(ECHO, RESULT, () -> 4)).isTrue();
+  }
+
+  @Test
+  void runsWhoseResultsReachedIntoTheReserveContinueOneAtATime() {
+    disk.room = -1;
+    results.succeeded(ECHO, RESULT);
+    disk.room = 600 << 20;
+
+    assertThat(results.exceedsDiskSpace(ECHO, RESULT, () -> 1)).isFalse();
+    assertThat(results.exceedsDiskSpace(ECHO, RESULT, () -> 2)).isTrue();
   }
 
   @Test
