@@ -615,7 +615,10 @@ public final class SqlJobStore implements JobStore {
 
   @Override
   public Collection<Job> findAll(List<JobId> ids) {
-    return read(() -> tables.findAll(ids)).values();
+    // A row shows an outcome a moment before the claimed job does, and result() follows the latter.
+    return read(() -> tables.findAll(ids)).values().stream()
+        .map(row -> cache.claimed(row.id()).map(UnfinishedJob::job).orElse(row))
+        .toList();
   }
 
   @Override

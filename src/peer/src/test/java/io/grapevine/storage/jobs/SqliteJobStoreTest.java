@@ -1,10 +1,22 @@
 package io.grapevine.storage.jobs;
 
+import static io.grapevine.storage.jobs.StoredJobs.CONFIG;
+import static io.grapevine.storage.jobs.StoredJobs.SELF;
+import static io.grapevine.storage.jobs.StoredJobs.refused;
+import static io.grapevine.storage.jobs.StoredJobs.submitted;
+import static io.grapevine.testing.JobSamples.job;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.grapevine.job.data.Bytes;
+import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.DatabaseConfig;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.Arrays;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -16,6 +28,22 @@ class SqliteJobStoreTest extends SqlJobStoreContract {
   @Override
   String url() {
     return "jdbc:sqlite:" + directory.resolve("store.db");
+  }
+
+  @Test
+  void findAllShowsNoOutcomeBeforeItsResultCanBeRead() {
+    try (Database database =
+        Database.open(DatabaseConfig.of("jdbc:sqlite:" + directory.resolve("own/store.db")))) {
+      SqlJobStore store = JobStores.open(database, SELF, CONFIG, InstantSource.system());
+      store.admit(submitted(1), null, null).join();
+      // Another store commits the outcome, so the first stays between that commit and its callback.
+      SqlJobStore other = JobStores.open(database, SELF, CONFIG, InstantSource.system());
+      assertThat(other.unfinished()).hasSize(1);
+      other.append(refused(1), null).join();
+
+      assertThat(store.unfinishedAmong(List.of(job(1)))).isEmpty();
+      assertThat(store.findAll(List.of(job(1)))).containsExactly(store.find(job(1)).orElseThrow());
+    }
   }
 
   @ParameterizedTest
