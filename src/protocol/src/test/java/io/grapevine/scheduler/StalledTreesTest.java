@@ -84,6 +84,22 @@ class StalledTreesTest {
     assertThat(alone.succeeded()).isOne();
   }
 
+  @ParameterizedTest
+  @EnumSource(names = {"OLDER_SPLIT_JOB", "RETAINED_RESULTS", "DISK_FULL"})
+  void atMostOnceResultWaitsAtTheOwnWorkerToo(Cause cause) {
+    SchedulerFixture alone = new SchedulerFixture();
+    alone.worker(SchedulerFixture.number(SchedulerFixture.SELF), 1, Duration.ofDays(1));
+    JobOptions once = JobSamples.OPTIONS.toBuilder().delivery(Delivery.AT_MOST_ONCE).build();
+    alone.submit(new JobSpec(job(1), JobSamples.ECHO, content(""), once, job(100), "ada"));
+    alone.run(Duration.ofSeconds(1));
+
+    alone.news(new AttemptEvent.TreeLacksSpace(new AttemptId(job(1), 1), cause));
+    alone.run(Duration.ofSeconds(1));
+
+    assertThat(alone.started).hasSize(1);
+    assertThat(alone.outcome(1)).isEmpty();
+  }
+
   @Test
   void treeOfTheOwnWorkerFailsAfterTenMinutesToo() {
     assertThat(dropOwnResultsFor(StalledTrees.STALL_TIMEOUT).outcome(1)).isEmpty();

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grapevine.coordination.tree.JobTrees.Counts;
 import io.grapevine.coordination.tree.TreeOrder;
 import io.grapevine.job.Content;
+import io.grapevine.job.Delivery;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
@@ -197,6 +198,20 @@ class SmallDiskTest {
               JobSamples.job(2),
               "ada");
       assertThat(world.store.treeOrder().waitOf(item)).isEmpty();
+    }
+  }
+
+  @Test
+  void atMostOnceResultOfTheOwnWorkerIsStoredEvenWithinTheReserve() throws IOException {
+    try (var world = new SmallDiskWorld(directory, false, 1, 128 << 20)) {
+      JobOptions once = JobOptions.builder().delivery(Delivery.AT_MOST_ONCE).build();
+      Plan part = new Plan(SmallDiskWorld.CONVERT, 1, SPACE + 1, List.of(), once);
+      JobId parent = world.submit("ada", video(1, part)).orElseThrow();
+
+      world.runUntil(() -> !world.store.trees().endedAfter(parent, 0).isEmpty());
+
+      JobId first = world.store.trees().endedAfter(parent, 0).getFirst().job();
+      assertThat(world.job(first).status()).isEqualTo(JobStatus.SUCCEEDED);
     }
   }
 
