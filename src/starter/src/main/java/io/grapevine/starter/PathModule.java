@@ -44,6 +44,7 @@ import tools.jackson.databind.SerializationContext;
 import tools.jackson.databind.ValueDeserializer;
 import tools.jackson.databind.ValueSerializer;
 import tools.jackson.databind.deser.ValueDeserializerModifier;
+import tools.jackson.databind.deser.std.DelegatingDeserializer;
 import tools.jackson.databind.deser.std.StdScalarDeserializer;
 import tools.jackson.databind.module.SimpleModule;
 import tools.jackson.databind.ser.std.StdScalarSerializer;
@@ -135,6 +136,27 @@ final class PathModule extends SimpleModule {
    */
   record Arrived(Predicate<String> isCopy) {}
 
+  /** Reads a text, but refuses a file, which would otherwise become the path of its local copy. */
+  private static final class TextOnly extends DelegatingDeserializer {
+    TextOnly(ValueDeserializer<?> usual) {
+      super(usual);
+    }
+
+    @Override
+    protected ValueDeserializer<?> newDelegatingInstance(ValueDeserializer<?> usual) {
+      return new TextOnly(usual);
+    }
+
+    @Override
+    public Object deserialize(JsonParser in, DeserializationContext context) {
+      return in.hasToken(JsonToken.VALUE_STRING) && isCopy(in.getString(), context)
+          ? context.reportInputMismatch(
+              this,
+              "A file was sent where a text is expected. Declare it as a Path, or send a text")
+          : super.deserialize(in, context);
+    }
+  }
+
   PathModule() {
     super("grapevine-paths");
     addFileType(Path.class, path -> path, path -> path);
@@ -148,7 +170,9 @@ final class PathModule extends SimpleModule {
               BeanDescription.Supplier bean,
               ValueDeserializer<?> usual) {
             requireNoStream(bean.getBeanClass());
-            return usual;
+            return CharSequence.class.isAssignableFrom(bean.getBeanClass())
+                ? new TextOnly(usual)
+                : usual;
           }
         });
   }
@@ -204,13 +228,16 @@ final class PathModule extends SimpleModule {
           @Override
           public T deserialize(JsonParser in, DeserializationContext context) {
             String text = in.getValueAsString("");
-            return context.getAttribute(Arrived.class) instanceof Arrived(var isCopy)
-                    && isCopy.test(text)
+            return isCopy(text, context)
                 ? fromPath.apply(Path.of(text))
                 : context.reportInputMismatch(
                     this, "A %s requires an uploaded file, not a file name", type.getSimpleName());
           }
         });
+  }
+
+  private static boolean isCopy(String text, DeserializationContext context) {
+    return context.getAttribute(Arrived.class) instanceof Arrived(var isCopy) && isCopy.test(text);
   }
 
   /** Whether values of this class are transferred as files. */

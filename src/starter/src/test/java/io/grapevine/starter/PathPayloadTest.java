@@ -59,6 +59,8 @@ class PathPayloadTest {
 
   record Book(Path cover, List<Path> pages) {}
 
+  record Texts(String title, List<String> pages, Map<String, CharSequence> notes) {}
+
   record Attached(Resource file) {}
 
   record Keyed(Map<File, Integer> sizes) {}
@@ -95,6 +97,9 @@ class PathPayloadTest {
     Object streamResult(String text) {
       return List.of(new StringReader(text));
     }
+
+    @JobHandler(value = "texts", maxAttempts = 1)
+    void texts(Texts texts) {}
 
     @JobHandler("album")
     List<Photo> album(Path file) {
@@ -223,6 +228,21 @@ class PathPayloadTest {
     assertThatThrownBy(() -> run("bind", Map.of("cover", file("a"), "pages", List.of(secret))))
         .hasMessageContaining(refusal);
     assertThatThrownBy(() -> run("echo", secret).as(Path.class)).hasMessageContaining(refusal);
+  }
+
+  @Test
+  void fileNeverBecomesAText() throws Exception {
+    Path file = file("a");
+    String refusal = "Declare it as a Path";
+
+    for (Object payload :
+        List.of(
+            Map.of("title", file),
+            Map.of("pages", List.of("one", file)),
+            Map.of("notes", Map.of("one", file)))) {
+      assertThatThrownBy(() -> run("texts", payload)).hasMessageContaining(refusal);
+    }
+    var _ = run("texts", Map.of("title", file.toString(), "unknown", file));
   }
 
   @Test
