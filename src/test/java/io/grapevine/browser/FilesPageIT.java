@@ -29,6 +29,15 @@ class FilesPageIT extends PageFixture {
         "width": {"type": "integer"}}}
       """;
 
+  private static final String OPTIONS =
+      """
+      {"type": "object", "properties": {
+        "notify": {"type": "boolean"},
+        "urgent": {"type": "boolean"},
+        "draft": {"type": "boolean", "default": true},
+        "prefix": {"type": "string", "default": "Re:"}}}
+      """;
+
   @TempDir private static Path folder;
 
   /** The garage-pc asks for a login, and the studio does not. */
@@ -44,6 +53,8 @@ class FilesPageIT extends PageFixture {
           "--grapevine.http.endpoints.dub.url=" + url,
           "--grapevine.http.endpoints.dub.payload-schema=" + SCHEMA,
           "--grapevine.http.endpoints.dub.enforce-schema=false",
+          "--grapevine.http.endpoints.mail.url=" + url,
+          "--grapevine.http.endpoints.mail.payload-schema=" + OPTIONS,
           "--grapevine.http.endpoints.play.url=" + url,
           "--grapevine.http.endpoints.play.enforce-schema=false",
           "--grapevine.http.endpoints.play.payload-schema={\"format\": \"binary\"}",
@@ -76,6 +87,16 @@ class FilesPageIT extends PageFixture {
 
     browser.see("\"width\": 320");
     assertThat(storedFiles("garage-pc")).hasSize(2).isEqualTo(files);
+  }
+
+  @Test
+  void formSendsFalseAndAnEmptiedDefaultButNoUnsetBoolean() {
+    browser.open(page("studio") + "#/new?type=mail");
+    browser.select("#field-notify", "1");
+    browser.script("document.getElementById('field-prefix').value = ''");
+    browser.click("Submit");
+
+    browser.see("{ \"notify\": false, \"draft\": true, \"prefix\": \"\" }");
   }
 
   @Test

@@ -152,7 +152,9 @@ function field(name, schema, value, isRequired, makeControl = control) {
 
 /** Returns a property's input element and a function that reads its value as JSON. The function returns undefined to omit the property. */
 function control(id, schema, value, required) {
-  const { type, options } = schema;
+  const { type } = schema;
+  // An optional boolean without a default has three states, because the handler decides what its absence means.
+  const options = type === 'boolean' && !required && schema.default === undefined ? [true, false] : schema.options;
   if (options?.length) {
     const select = h(
       'select',
@@ -164,7 +166,7 @@ function control(id, schema, value, required) {
   }
   if (type === 'boolean') {
     const box = h('input', { id, type: 'checkbox', checked: scalar(value) ?? schema.default });
-    return [box, () => (box.checked || required || (value ?? schema.default) !== undefined ? String(box.checked) : undefined)];
+    return [box, () => String(box.checked)];
   }
   if (type === 'integer' || type === 'number') {
     const input = h('input', {
@@ -187,7 +189,7 @@ function control(id, schema, value, required) {
     const input = isLong
       ? h('textarea', { rows: 4, ...properties })
       : h('input', { type: schema.format === 'uri' ? 'url' : 'text', ...properties });
-    return [input, () => (input.value === '' && !required ? undefined : JSON.stringify(input.value))];
+    return [input, () => (input.value === '' && !required && !schema.default ? undefined : JSON.stringify(input.value))];
   }
   const text = value === undefined || (!required && JSON.stringify(value) === '{}') ? '' : JSON.stringify(value, null, 2);
   const area = h('textarea', {
