@@ -38,6 +38,9 @@ public record FanOut(
   /**
    * Adds a last step that receives the list of results in the given member of its payload. The
    * payload must be an object in which that member is absent or null.
+   *
+   * @param member the name in JSON, which a naming strategy may change. The job fails if the
+   *     payload is a record or bean without such a member
    */
   public FanOut then(JobBuilder step, String member) {
     return new FanOut(children, step, member);

@@ -74,6 +74,7 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 import org.springframework.util.function.SingletonSupplier;
 import tools.jackson.core.JacksonException;
+import tools.jackson.databind.BeanProperty;
 import tools.jackson.databind.JavaType;
 
 /**
@@ -392,13 +393,29 @@ final class MethodHandler implements WorkHandler {
     }
   }
 
-  private static WorkResult listOf(FanOut list) {
+  private WorkResult listOf(FanOut list) {
     List<Child> children = new ArrayList<>();
     list.children().forEach(child -> children.add(childOf(child, false, null)));
     if (list.lastStep() != null) {
+      if (list.resultsIn() != null) {
+        requireMember(((PeerJobBuilder) list.lastStep()).payloadClass(), list.resultsIn());
+      }
       children.add(childOf(list.lastStep(), true, list.resultsIn()));
     }
     return new WorkResult(ChildList.of(children));
+  }
+
+  /** The last step would ignore results in an unknown member. A map may have any member. */
+  private void requireMember(Class<?> payload, String member) {
+    List<String> known =
+        json.schemas().members(json.json().constructType(payload)).stream()
+            .map(BeanProperty::getName)
+            .toList();
+    if (!known.isEmpty() && !known.contains(member)) {
+      throw WorkException.permanent(
+          "The last step's %s has no JSON member %s for the results. Use one of %s, or add that member."
+              .formatted(payload.getSimpleName(), member, known));
+    }
   }
 
   private static Child childOf(JobBuilder job, boolean isLast, @Nullable String resultsIn) {

@@ -190,7 +190,7 @@ final class PathModule extends SimpleModule {
         .formatted(type.getName());
   }
 
-  private static ValueSerializer<Object> refusal(String advice) {
+  static ValueSerializer<Object> refusal(String advice) {
     return new ValueSerializer<>() {
       @Override
       public void serialize(Object value, JsonGenerator out, SerializationContext context) {

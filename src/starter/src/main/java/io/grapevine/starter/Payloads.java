@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.grapevine.client.FanOut;
 import io.grapevine.coordination.tree.FilePlaces;
 import io.grapevine.job.Content;
 import io.grapevine.job.FileEntry;
@@ -44,6 +45,7 @@ import tools.jackson.databind.annotation.JsonDeserialize;
 import tools.jackson.databind.cfg.DateTimeFeature;
 import tools.jackson.databind.cfg.EnumFeature;
 import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.module.SimpleModule;
 import tools.jackson.databind.node.ObjectNode;
 import tools.jackson.databind.util.RawValue;
 
@@ -64,6 +66,13 @@ final class Payloads {
         application
             .rebuild()
             .addModule(new PathModule())
+            .addModule(
+                new SimpleModule("grapevine-fan-out")
+                    .addSerializer(
+                        FanOut.class,
+                        PathModule.refusal(
+                            "A FanOut within another value creates no children. Return it"
+                                + " directly")))
             .disable(
                 DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES,
                 DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)

@@ -42,6 +42,7 @@ final class PeerJobBuilder implements JobBuilder {
   private final List<Requirement> soft = new ArrayList<>();
   private @Nullable String idempotencyKey;
   private PathModule.@Nullable Written paths;
+  private Class<?> payloadClass = Object.class;
 
   PeerJobBuilder(PeerJobClient client, JobRequest defaults) {
     this.client = client;
@@ -60,10 +61,15 @@ final class PeerJobBuilder implements JobBuilder {
     return request();
   }
 
-  /** Records the paths of the files in the payload. */
-  PeerJobBuilder readFrom(PathModule.Written written) {
+  /** Records the class of the payload, and the paths of its files. */
+  PeerJobBuilder readFrom(@Nullable Object payload, PathModule.Written written) {
+    payloadClass = payload == null ? Object.class : payload.getClass();
     paths = written;
     return this;
+  }
+
+  Class<?> payloadClass() {
+    return payloadClass;
   }
 
   /**

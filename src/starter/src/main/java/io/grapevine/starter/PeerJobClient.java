@@ -118,7 +118,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   public PeerJobBuilder job(String type, @Nullable Object payload) {
     PathModule.Written paths = new PathModule.Written();
     return builder(type, payload instanceof Content content ? content : write(type, payload, paths))
-        .readFrom(paths);
+        .readFrom(payload, paths);
   }
 
   @Override

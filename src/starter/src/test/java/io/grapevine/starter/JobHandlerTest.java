@@ -150,6 +150,16 @@ class JobHandlerTest {
       return party(pets).then(jobs.job("guests", new Guests("Zoë", null)), "pets");
     }
 
+    @JobHandler("misnamed-party")
+    FanOut misnamedParty(List<Pet> pets) {
+      return party(pets).then(jobs.job("guests", new Guests("Zoë", null)), "animals");
+    }
+
+    @JobHandler("wrapped-party")
+    Map<String, FanOut> wrappedParty(List<Pet> pets) {
+      return Map.of("party", party(pets));
+    }
+
     @JobHandler("guests")
     String guests(Guests guests) {
       return guests.host() + guests.pets();
@@ -346,6 +356,19 @@ class JobHandlerTest {
   void lastStepGetsTheResultsInThePlaceOfARecordsNull() throws Exception {
     assertThat(run("hosted-party", List.of(new Pet("Leo", 3))).as(String.class))
         .isEqualTo("Zoë" + List.of(new Pet("Leo", 4)));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "misnamed-party | no JSON member animals for the results. Use one of [host, pets]",
+        "wrapped-party | Return it directly"
+      })
+  void fanOutWhoseResultsOrChildrenWouldBeLostFails(String type, String error) {
+    assertThatExceptionOfType(JobFailedException.class)
+        .isThrownBy(() -> run(type, List.of(new Pet("Leo", 3))))
+        .withMessageContaining(error);
   }
 
   @Test
