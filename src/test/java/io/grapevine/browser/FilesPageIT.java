@@ -35,7 +35,8 @@ class FilesPageIT extends PageFixture {
         "notify": {"type": "boolean"},
         "urgent": {"type": "boolean"},
         "draft": {"type": "boolean", "default": true},
-        "prefix": {"type": "string", "default": "Re:"}}}
+        "prefix": {"type": "string", "default": "Re:"},
+        "price": {"type": "number"}}}
       """;
 
   @TempDir private static Path folder;
@@ -90,13 +91,16 @@ class FilesPageIT extends PageFixture {
   }
 
   @Test
-  void formSendsFalseAndAnEmptiedDefaultButNoUnsetBoolean() {
+  void formSendsExactlyWhatItShows() {
     browser.open(page("studio") + "#/new?type=mail");
     browser.select("#field-notify", "1");
     browser.script("document.getElementById('field-prefix').value = ''");
+    browser.fill("price", "1234567890123456.789");
     browser.click("Submit");
 
-    browser.see("{ \"notify\": false, \"draft\": true, \"prefix\": \"\" }");
+    browser.see(
+        "{ \"notify\": false, \"draft\": true, \"prefix\": \"\", \"price\": 1234567890123456.789"
+            + " }");
   }
 
   @Test

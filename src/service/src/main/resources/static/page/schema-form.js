@@ -178,10 +178,7 @@ function control(id, schema, value, required) {
       step: type === 'integer' ? 1 : 'any',
       value: scalar(value?.rawJSON ?? value) ?? schema.default ?? '',
     });
-    return [
-      input,
-      () => (input.value === '' ? undefined : String(/^-?\d+$/.test(input.value) ? BigInt(input.value) : Number(input.value))),
-    ];
+    return [input, () => (input.value === '' ? undefined : jsonNumber(input.value, type))];
   }
   if (type === 'string') {
     const isLong = String(scalar(value)).includes('\n') || schema.maxLength > LONG_TEXT * 20 || /prompt|text|script/i.test(id);
@@ -201,6 +198,14 @@ function control(id, schema, value, required) {
     value: text,
   });
   return [area, () => (area.value.trim() === '' ? undefined : checkedJson(area.value))];
+}
+
+/** Converts the text of a number input, which may be ".5" or "007", to JSON. Plain digits are not rounded to a double. */
+function jsonNumber(text, type) {
+  if (/^-?\d+$/.test(text)) {
+    return String(BigInt(text));
+  }
+  return type === 'number' && /^-?(0|[1-9]\d*)\.\d+$/.test(text) ? text : String(Number(text));
 }
 
 /** Validates JSON and returns the original text, so that large numbers lose no precision. */
