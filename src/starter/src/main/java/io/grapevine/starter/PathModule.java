@@ -79,6 +79,10 @@ final class PathModule extends SimpleModule {
   static final class Written {
     private final Map<String, Path> byMarker = new HashMap<>();
 
+    boolean isMarker(String text) {
+      return byMarker.containsKey(text);
+    }
+
     /**
      * Rejects a result or child that contains a relative path. All jobs share the working
      * directory, so another job may have overwritten that file.

@@ -216,10 +216,10 @@ final class Payloads {
   }
 
   private boolean keepsItsClass(Object value, JavaType declared) {
+    PathModule.Written paths = new PathModule.Written();
     try {
-      return value
-          .getClass()
-          .isInstance(reader(declared, _ -> true).readValue(json.writeValueAsBytes(value)));
+      byte[] text = write(value, json.writer(), paths);
+      return value.getClass().isInstance(reader(declared, paths::isMarker).readValue(text));
     } catch (JacksonException _) {
       return false;
     }
