@@ -30,7 +30,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import org.springframework.core.io.InputStreamSource;
 import org.springframework.util.Assert;
 import tools.jackson.core.JsonGenerator;
@@ -79,8 +78,8 @@ final class PathModule extends SimpleModule {
   static final class Written {
     private final Map<String, Path> byMarker = new HashMap<>();
 
-    boolean isMarker(String text) {
-      return byMarker.containsKey(text);
+    Optional<Path> original(String marker) {
+      return Optional.ofNullable(byMarker.get(marker));
     }
 
     /**
@@ -135,10 +134,10 @@ final class PathModule extends SimpleModule {
   }
 
   /**
-   * Identifies the local copies of the files received with a value. No other string is deserialized
-   * as a path.
+   * Finds the file for which a string in the JSON stands. No other string is deserialized as a
+   * path.
    */
-  record Arrived(Predicate<String> isCopy) {}
+  record Arrived(Function<String, Optional<Path>> files) {}
 
   /** Reads a text, but refuses a file, which would otherwise become the path of its local copy. */
   private static final class TextOnly extends DelegatingDeserializer {
@@ -153,7 +152,7 @@ final class PathModule extends SimpleModule {
 
     @Override
     public Object deserialize(JsonParser in, DeserializationContext context) {
-      return in.hasToken(JsonToken.VALUE_STRING) && isCopy(in.getString(), context)
+      return in.hasToken(JsonToken.VALUE_STRING) && fileOf(in.getString(), context).isPresent()
           ? context.reportInputMismatch(
               this,
               "A file was sent where a text is expected. Declare it as a Path, or send a text")
@@ -231,17 +230,19 @@ final class PathModule extends SimpleModule {
         new StdScalarDeserializer<T>(type) {
           @Override
           public T deserialize(JsonParser in, DeserializationContext context) {
-            String text = in.getValueAsString("");
-            return isCopy(text, context)
-                ? fromPath.apply(Path.of(text))
+            Optional<Path> file = fileOf(in.getValueAsString(""), context);
+            return file.isPresent()
+                ? fromPath.apply(file.get())
                 : context.reportInputMismatch(
                     this, "A %s requires an uploaded file, not a file name", type.getSimpleName());
           }
         });
   }
 
-  private static boolean isCopy(String text, DeserializationContext context) {
-    return context.getAttribute(Arrived.class) instanceof Arrived(var isCopy) && isCopy.test(text);
+  private static Optional<Path> fileOf(String text, DeserializationContext context) {
+    return context.getAttribute(Arrived.class) instanceof Arrived(var files)
+        ? files.apply(text)
+        : Optional.empty();
   }
 
   /** Whether values of this class are transferred as files. */

@@ -27,7 +27,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.Assert;
@@ -59,13 +58,14 @@ final class Payloads {
 
   private final JsonMapper json;
   private final TypeSchemas schemas;
-  private final Map<Class<?>, List<BeanProperty>> checkedMembers = new ConcurrentHashMap<>();
+  private final Map<JavaType, List<BeanProperty>> checkedMembers = new ConcurrentHashMap<>();
 
   Payloads(JsonMapper application) {
     json =
         application
             .rebuild()
             .addModule(new PathModule())
+            .addModule(new TypeIdModule())
             .addModule(
                 new SimpleModule("grapevine-fan-out")
                     .addSerializer(
@@ -140,8 +140,8 @@ final class Payloads {
   }
 
   /**
-   * Serializes the elements of JDK collections and maps individually, because Jackson omits type
-   * ids in a collection whose element type is erased.
+   * Serializes the elements of JDK collections and maps individually, so that each gets its type id
+   * even if it names its own serializer, which {@link TypeIdModule} cannot wrap.
    */
   private static void write(@Nullable Object value, JsonGenerator out) {
     if (value instanceof Collection<?> elements && isJdkClass(value.getClass())) {
@@ -187,8 +187,9 @@ final class Payloads {
           () ->
               "A %s would be deserialized as its supertype %s. Put @JsonTypeInfo on that type, or declare the subclass in the handler."
                   .formatted(value.getClass().getName(), declared.toCanonical()));
-      for (BeanProperty member :
-          checkedMembers.computeIfAbsent(value.getClass(), this::plainMembers)) {
+      JavaType actual =
+          json.getTypeFactory().constructSpecializedType(declared, value.getClass(), true);
+      for (BeanProperty member : checkedMembers.computeIfAbsent(actual, this::plainMembers)) {
         requireWhole(member.getMember().getValue(value), member.getType(), seen);
       }
     }
@@ -205,8 +206,8 @@ final class Payloads {
   }
 
   /** Returns the properties that have no custom deserialization annotations. */
-  private List<BeanProperty> plainMembers(Class<?> type) {
-    return schemas.members(json.constructType(type)).stream()
+  private List<BeanProperty> plainMembers(JavaType type) {
+    return schemas.members(type).stream()
         .filter(
             it ->
                 !it.isVirtual()
@@ -219,7 +220,7 @@ final class Payloads {
     PathModule.Written paths = new PathModule.Written();
     try {
       byte[] text = write(value, json.writer(), paths);
-      return value.getClass().isInstance(reader(declared, paths::isMarker).readValue(text));
+      return value.getClass().isInstance(reader(declared, paths::original).readValue(text));
     } catch (JacksonException _) {
       return false;
     }
@@ -273,7 +274,7 @@ final class Payloads {
             ? Content.ofFile(FileEntry.NAMELESS, content.mediaType(), content.body())
             : wantsFile ? FilePlaces.unwrapLoneFile(content) : content;
     Set<String> paths = new HashSet<>();
-    ObjectReader reader = reader(type, paths::contains);
+    ObjectReader reader = reader(type, it -> Optional.of(it).filter(paths::contains).map(Path::of));
     Function<InputStream, T> read =
         value.mediaType().equals(Content.FIELDS)
             ? in ->
@@ -341,9 +342,9 @@ final class Payloads {
         : field;
   }
 
-  private ObjectReader reader(JavaType type, Predicate<String> isCopy) {
+  private ObjectReader reader(JavaType type, Function<String, Optional<Path>> files) {
     return json.readerFor(type)
-        .withAttribute(PathModule.Arrived.class, new PathModule.Arrived(isCopy));
+        .withAttribute(PathModule.Arrived.class, new PathModule.Arrived(files));
   }
 
   private boolean isEmptied(Content payload, @Nullable Object value) {

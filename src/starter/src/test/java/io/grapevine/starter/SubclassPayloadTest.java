@@ -8,12 +8,19 @@ import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.grapevine.client.JobClient;
 import io.grapevine.client.JobHandler;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.ParameterizedTypeReference;
+import org.springframework.util.Assert;
+import tools.jackson.databind.JsonNode;
 
 @Tag("slow")
 class SubclassPayloadTest {
@@ -33,10 +40,21 @@ class SubclassPayloadTest {
   record Statement(Map<String, List<Payment>> payments) {}
 
   @JsonTypeInfo(use = JsonTypeInfo.Id.SIMPLE_NAME)
-  @JsonSubTypes(@JsonSubTypes.Type(Cat.class))
+  @JsonSubTypes({@JsonSubTypes.Type(Cat.class), @JsonSubTypes.Type(Portrait.class)})
   interface Pet {}
 
   record Cat(String name) implements Pet {}
+
+  record Portrait(Path file) implements Pet {
+    Portrait {
+      Assert.isTrue(Files.exists(file), "The file is missing");
+    }
+  }
+
+  record Envelope<T>(T body) {}
+
+  record Shelter(
+      Envelope<Pet> boxed, @JsonTypeInfo(use = JsonTypeInfo.Id.NONE) Cat withoutTypeId) {}
 
   static class Handlers {
     @JobHandler("payment")
@@ -56,6 +74,24 @@ class SubclassPayloadTest {
     List<Pet> pets(List<Pet> pets) {
       return pets;
     }
+
+    @JobHandler(value = "numbered-pets", maxAttempts = 1)
+    Envelope<Map<Long, Pet>> numberedPets(Map<Long, Pet> pets) {
+      return new Envelope<>(pets);
+    }
+
+    @JobHandler(value = "boxed-pet", maxAttempts = 1)
+    Optional<Pet> boxedPet(Envelope<Pet> pet) {
+      return Optional.of(pet.body());
+    }
+
+    @JobHandler("json")
+    JsonNode json(JsonNode payload) {
+      return payload;
+    }
+
+    @JobHandler("boxed-payment")
+    void boxedPayment(Envelope<Payment> payment) {}
   }
 
   @AfterEach
@@ -73,6 +109,31 @@ class SubclassPayloadTest {
   }
 
   @Test
+  void subclassWithTypeInfoKeepsItsTypeIdInAGenericPayloadAndResult() throws Exception {
+    Cat leo = new Cat("Leo");
+    var numbered = new ParameterizedTypeReference<Envelope<Map<Long, Pet>>>() {};
+    Shelter shelter = new Shelter(new Envelope<>(leo), leo);
+
+    assertThat(jobs.await(jobs.submit("numbered-pets", Map.of(1L, leo)), PATIENCE).as(numbered))
+        .isEqualTo(new Envelope<>(Map.of(1L, leo)));
+    assertThat(jobs.await(jobs.submit("boxed-pet", shelter.boxed()), PATIENCE).as(Pet.class))
+        .isEqualTo(leo);
+    assertThat(jobs.await(jobs.submit("json", shelter), PATIENCE).as(JsonNode.class))
+        .hasToString(
+            """
+            {"boxed":{"body":{"@type":"Cat","name":"Leo"}},"withoutTypeId":{"name":"Leo"}}\
+            """);
+  }
+
+  @Test
+  void subclassWhoseConstructorChecksItsFileIsAccepted(@TempDir Path folder) throws Exception {
+    Pet portrait = new Portrait(Files.writeString(folder.resolve("leo.txt"), "Leo"));
+
+    assertThat(jobs.await(jobs.submit("pet", portrait), PATIENCE).as(Pet.class))
+        .isInstanceOf(Portrait.class);
+  }
+
+  @Test
   void subclassWithoutTypeInfoIsRefusedAtAnyDepth() throws Exception {
     List<Payment> mixed = List.of(new Payment(), new Refund());
 
@@ -84,6 +145,9 @@ class SubclassPayloadTest {
         .withMessageContaining("@JsonTypeInfo");
     assertThatIllegalArgumentException()
         .isThrownBy(() -> jobs.submit("statement", new Statement(Map.of("May", mixed))))
+        .withMessageContaining("@JsonTypeInfo");
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> jobs.submit("boxed-payment", new Envelope<>(new Refund())))
         .withMessageContaining("@JsonTypeInfo");
     assertThat(jobs.await(jobs.submit("payment", new Payment()), PATIENCE).as(Integer.class))
         .isEqualTo(5);
