@@ -36,7 +36,8 @@ class FilesPageIT extends PageFixture {
         "urgent": {"type": "boolean"},
         "draft": {"type": "boolean", "default": true},
         "prefix": {"type": "string", "default": "Re:"},
-        "price": {"type": "number"}}}
+        "price": {"type": "number"},
+        "newline": {"type": "string", "default": "\\r\\n"}}}
       """;
 
   @TempDir private static Path folder;
@@ -100,7 +101,7 @@ class FilesPageIT extends PageFixture {
 
     browser.see(
         "{ \"notify\": false, \"draft\": true, \"prefix\": \"\", \"price\": 1234567890123456.789"
-            + " }");
+            + ", \"newline\": \"\\r\\n\" }");
   }
 
   @Test

@@ -181,12 +181,16 @@ function control(id, schema, value, required) {
     return [input, () => (input.value === '' ? undefined : jsonNumber(input.value, type))];
   }
   if (type === 'string') {
-    const isLong = String(scalar(value)).includes('\n') || schema.maxLength > LONG_TEXT * 20 || /prompt|text|script/i.test(id);
-    const properties = { id, required, maxlength: schema.maxLength, value: scalar(value) ?? schema.default ?? '' };
+    const original = String(scalar(value) ?? schema.default ?? '');
+    const isLong = /[\r\n]/.test(original) || schema.maxLength > LONG_TEXT * 20 || /prompt|text|script/i.test(id);
+    const properties = { id, required, maxlength: schema.maxLength, value: original };
     const input = isLong
       ? h('textarea', { rows: 4, ...properties })
       : h('input', { type: schema.format === 'uri' ? 'url' : 'text', ...properties });
-    return [input, () => (input.value === '' && !required && !schema.default ? undefined : JSON.stringify(input.value))];
+    // The browser normalizes line breaks, so an unchanged field gives the original text.
+    const shown = input.value;
+    const text = () => (input.value === shown ? original : input.value);
+    return [input, () => (text() === '' && !required && !schema.default ? undefined : JSON.stringify(text()))];
   }
   const text = value === undefined || (!required && JSON.stringify(value) === '{}') ? '' : JSON.stringify(value, null, 2);
   const area = h('textarea', {
