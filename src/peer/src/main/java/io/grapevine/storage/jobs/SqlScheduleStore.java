@@ -72,7 +72,7 @@ final class SqlScheduleStore implements ScheduleStore {
           // Cancel the waiting job if the definition has changed. Annotated methods are exempt, so
           // that a deployment that only changes their options does not skip a run.
           if (origin != Schedule.Origin.ANNOTATION
-              && old.filter(it -> it.job().withId(job.id()).equals(job)).isEmpty()) {
+              && old.filter(it -> isSameJob(it.job(), job)).isEmpty()) {
             batch.execute(
                 sql.get("cancel_waiting_job").with("name", id.name()).with("client", id.client()));
           }
@@ -81,6 +81,13 @@ final class SqlScheduleStore implements ScheduleStore {
           }
         });
     backend.wake();
+  }
+
+  /** Compares two templates without their ids and traces, which differ for each request. */
+  private static boolean isSameJob(JobSpec old, JobSpec job) {
+    return old.type().equals(job.type())
+        && old.payload().equals(job.payload())
+        && old.options().toBuilder().trace(job.options().trace()).build().equals(job.options());
   }
 
   @Override

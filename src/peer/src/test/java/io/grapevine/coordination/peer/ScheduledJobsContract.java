@@ -36,8 +36,10 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobOptionsBuilder;
+import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.ListTypes;
+import io.grapevine.job.TraceParent;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Bid;
 import io.grapevine.job.message.Offer;
@@ -646,6 +648,36 @@ abstract class ScheduledJobsContract {
     assertThat(tickAfter(MINUTE)).containsExactly(byHand);
     assertThat(tickAfter(HOUR)).hasSize(2);
     assertThat(schedule().skips()).isNull();
+  }
+
+  @Test
+  void scheduleKeepsItsWaitingJobIfOnlyTheTraceDiffers() {
+    queues().setPaused(MAIL, true);
+    putSchedule(mail(JobOptions.builder()), Schedule.Origin.CLIENT);
+    JobId waiting = tickAfter(HOUR).getFirst();
+    Schedule.Definition stored = requireNonNull(schedule().definition());
+    JobSpec job = stored.job();
+    JobOptions traced =
+        job.options().toBuilder()
+            .trace(
+                TraceParent.parse("00-" + "1".repeat(32) + "-" + "2".repeat(16) + "-01")
+                    .orElseThrow())
+            .build();
+    JobSpec template = new JobSpec(job.id(), job.type(), job.payload(), traced, null, job.client());
+
+    storageOf(requester.store)
+        .schedules()
+        .put(
+            schedule().id(),
+            Schedule.Origin.CLIENT,
+            stored.cron(),
+            requester.peer.admission().entry(template),
+            clock.instant(),
+            null);
+    putSchedule(mail(JobOptions.builder()), Schedule.Origin.CLIENT);
+
+    queues().setPaused(MAIL, false);
+    requester.succeed(waiting);
   }
 
   @Test
