@@ -74,7 +74,10 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
 
   abstract Submission submitInTransaction(JobRequest request);
 
-  /** Called after a commit, while the caller still holds its connection. Must not block. */
+  /**
+   * Called after a commit, while the caller still holds its connection. It may wait for the store
+   * only if the jobs are too large to keep in memory.
+   */
   abstract void committed(List<Added> jobs);
 
   /** Whether a job is not in the store yet, but may still be committed or relayed to it. */

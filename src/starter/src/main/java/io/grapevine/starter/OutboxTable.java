@@ -39,7 +39,7 @@ import tools.jackson.databind.json.JsonMapper;
 final class OutboxTable {
   private static final Logger LOG = LoggerFactory.getLogger(OutboxTable.class);
 
-  /** Maximum number of rows per query, and of ids per statement. */
+  /** Maximum number of ids per query or statement. */
   static final int PAGE = 200;
 
   private static final String NAME = "grapevine_outbox";
@@ -154,12 +154,12 @@ final class OutboxTable {
   }
 
   Optional<Row> find(JobRequest.Key key) {
-    return rows("job_key = :value", digest(key.value())).stream().findFirst();
+    return row("job_key", digest(key.value()));
   }
 
-  /** Returns the rows for the given jobs (at most {@link #PAGE}), oldest first. */
-  List<Row> find(List<JobId> jobs) {
-    return rows("id IN (:value)", texts(jobs));
+  /** Reads a single row, because each may hold a payload of 32 MiB. */
+  Optional<Row> find(JobId job) {
+    return row("id", job.toString());
   }
 
   /**
@@ -175,18 +175,15 @@ final class OutboxTable {
         .list();
   }
 
-  private List<Row> rows(String condition, Object value) {
-    return sql
-        .sql(
-            "SELECT id, job, payload FROM %s WHERE store_id = :store AND %s ORDER BY id"
-                .formatted(NAME, condition))
+  private Optional<Row> row(String column, String value) {
+    return sql.sql(
+            "SELECT id, job, payload FROM %s WHERE store_id = :store AND %s = :value"
+                .formatted(NAME, column))
         .param("store", storeId)
         .param("value", value)
         .query(OutboxTable::decode)
-        .list()
-        .stream()
-        .flatMap(Optional::stream)
-        .toList();
+        .optional()
+        .flatMap(row -> row);
   }
 
   private static Optional<Row> decode(ResultSet row, int number) throws SQLException {
@@ -214,10 +211,8 @@ final class OutboxTable {
 
   /** Deletes the rows for the given jobs (at most {@link #PAGE}). */
   void delete(List<JobId> jobs) {
-    sql.sql("DELETE FROM " + NAME + " WHERE id IN (:ids)").param("ids", texts(jobs)).update();
-  }
-
-  private static List<String> texts(List<JobId> jobs) {
-    return jobs.stream().map(JobId::toString).toList();
+    sql.sql("DELETE FROM " + NAME + " WHERE id IN (:ids)")
+        .param("ids", jobs.stream().map(JobId::toString).toList())
+        .update();
   }
 }

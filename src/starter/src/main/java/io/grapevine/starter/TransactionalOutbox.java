@@ -68,6 +68,9 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
 
   private static final Duration ARRIVAL_TIMEOUT = Duration.ofSeconds(5);
 
+  /** The total size of the payloads after which relaying waits for the store. */
+  private static final long MAX_BYTES_AHEAD = 16 << 20;
+
   private final OutboxTable table;
   private final SqlJobStore store;
 
@@ -176,7 +179,7 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
   }
 
   private boolean isInTable(JobId job) {
-    return !table.find(List.of(job)).isEmpty();
+    return table.find(job).isPresent();
   }
 
   @Override
@@ -190,8 +193,7 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
   @Override
   void committed(List<Added> jobs) {
     try {
-      pages(jobs.stream().map(job -> job.entry().job()).toList())
-          .forEach(page -> table.find(page).forEach(this::relay));
+      relayAll(jobs.stream().map(job -> job.entry().job()).toList());
     } catch (RuntimeException failed) {
       LOG.debug("Relaying a transaction's jobs failed; the next sweep will retry", failed);
     }
@@ -199,6 +201,26 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
 
   private static Stream<List<JobId>> pages(Collection<JobId> jobs) {
     return List.copyOf(jobs).stream().gather(Gatherers.windowFixed(OutboxTable.PAGE));
+  }
+
+  /**
+   * Relays these jobs in order, no faster than the store writes them. If the store is failing, the
+   * rest is left to a later sweep.
+   */
+  private void relayAll(List<JobId> jobs) {
+    long bytes = 0;
+    for (int i = 0; i < jobs.size(); i++) {
+      if (bytes > MAX_BYTES_AHEAD) {
+        awaitArrival(jobs.get(i - 1));
+        if (!store.health().works()) {
+          return;
+        }
+        bytes = 0;
+      }
+      Optional<Row> row = table.find(jobs.get(i));
+      row.ifPresent(this::relay);
+      bytes += row.map(it -> it.job().payload().size()).orElse(0L);
+    }
   }
 
   /** Relays a job to the store asynchronously. If the store rejects it, a later sweep retries. */
@@ -271,14 +293,9 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
                           && !super.isPending(job))
               .filter(job -> !relaying.containsKey(job) && !relayed.contains(job))
               .toList();
+      left.stream().filter(this::isStored).forEach(relayed::add);
       // A row that the store rejects stays in the table, but does not block later rows.
-      for (Row row : left.isEmpty() ? List.<Row>of() : table.find(left)) {
-        if (isStored(row.job().id())) {
-          relayed.add(row.job().id());
-        } else {
-          relay(row);
-        }
-      }
+      relayAll(left.stream().filter(job -> !relayed.contains(job)).toList());
       if (!left.isEmpty()) {
         awaitArrival(left.getLast());
       }

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -85,6 +86,40 @@ abstract class OutboxContract extends TransactionsContract {
   }
 
   @Test
+  void largeRowsAreRelayedNoFasterThanTheStoreTakesThem(@TempDir Path folder) throws Exception {
+    List<Path> files = List.of(Files.write(folder.resolve("a"), new byte[8 << 20]));
+    var writer = context.getBean(Persistence.class).database().writer();
+    long refused = writer.stats().failed();
+    var scans =
+        new FutureTask<List<JobId>>(
+            () ->
+                transaction.execute(
+                    _ -> Stream.generate(() -> jobs.submit("enclose", files)).limit(10).toList()));
+
+    var slowCommit = new CompletableFuture<Void>();
+    var _ = writer.submitUrgent(_ -> slowCommit.join());
+    try {
+      Thread submitter = Thread.ofPlatform().start(scans);
+      await()
+          .atMost(PATIENCE)
+          .until(
+              () ->
+                  scans.isDone()
+                      || (writer.stats().queued() > 1
+                          && submitter.getState() == Thread.State.WAITING));
+    } finally {
+      slowCommit.complete(null);
+    }
+    List<JobId> submitted = scans.get();
+    awaitArrivals();
+
+    assertThat(writer.stats().failed()).isEqualTo(refused);
+    for (JobId scan : submitted) {
+      assertThat(jobs.await(scan, PATIENCE).as(Path[].class)).hasSize(1);
+    }
+  }
+
+  @Test
   void rowThatIsRelayedTwiceRunsOnce() throws Exception {
     PeerCoordination peer = context.getBean(Peer.class).coordination();
     JobSpec job = jobForLetter("twice");
@@ -128,8 +163,8 @@ abstract class OutboxContract extends TransactionsContract {
 
     await().atMost(PATIENCE).until(() -> jobs.find(behind).isPresent());
 
-    assertThat(ownTable().find(List.of(internal(refused.getFirst()), internal(refused.getLast()))))
-        .hasSize(2);
+    assertThat(ownTable().find(internal(refused.getFirst()))).isPresent();
+    assertThat(ownTable().find(internal(refused.getLast()))).isPresent();
     return refused.getLast();
   }
 
@@ -158,13 +193,13 @@ abstract class OutboxContract extends TransactionsContract {
             .single();
     byte[] newer =
         new String(stored, UTF_8).replace("\"version\":", "\"version\":9").getBytes(UTF_8);
-    assertThat(table.find(List.of(internal(id)))).hasSize(1);
+    assertThat(table.find(internal(id))).isPresent();
 
     rows.sql("UPDATE grapevine_outbox SET job = ? WHERE id = ?")
         .params(newer, id.toString())
         .update();
 
-    assertThat(table.find(List.of(internal(id)))).isEmpty();
+    assertThat(table.find(internal(id))).isEmpty();
     assertThat(table.idsAfter(null)).containsExactly(internal(id));
   }
 
