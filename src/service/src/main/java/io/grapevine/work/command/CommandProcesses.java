@@ -95,13 +95,16 @@ final class CommandProcesses {
   int waitFor(Consumer<String> waitingFor) throws IOException, InterruptedException {
     first.getOutputStream().close();
     int exitCode = first.waitFor();
-    for (List<Member> left; exitCode == 0 && !(left = members()).isEmpty(); ) {
+    if (exitCode != 0) {
+      return exitCode;
+    }
+    for (List<Member> left = members(); !left.isEmpty(); left = members()) {
       waitingFor.accept(left.getFirst().name());
       while (member(left.getFirst().pid()).isPresent()) {
         Thread.sleep(POLL_INTERVAL);
       }
     }
-    return exitCode;
+    return 0;
   }
 
   /** Closes the log, which a daemon might otherwise keep open forever. */
