@@ -281,24 +281,34 @@ final class Bucket implements AutoCloseable {
   }
 
   /**
-   * Returns whether all objects of a copy exist.
+   * Reads the first byte of each object of a copy.
    *
    * @throws UncheckedIOException if the bucket is unavailable
    */
-  boolean has(Digest copy, long size) {
+  SqlBlobs.CopyState stateOf(Digest copy, long size) {
     try {
       return withReadPermit(
           () -> {
-            boolean exists =
-                IntStream.range(0, Math.ceilDiv(SqlBlobs.partsOf(size), PARTS_PER_OBJECT))
-                    .allMatch(object -> exists(copy.hex() + "." + object));
-            if (!exists) {
+            SqlBlobs.CopyState state = stateOfObjects(copy, size);
+            if (state != SqlBlobs.CopyState.READABLE) {
               requireMarker();
             }
-            return exists;
+            return state;
           });
     } catch (IOException outage) {
       throw new UncheckedIOException(outage);
+    }
+  }
+
+  private SqlBlobs.CopyState stateOfObjects(Digest copy, long size) {
+    try {
+      return IntStream.range(0, Math.ceilDiv(SqlBlobs.partsOf(size), PARTS_PER_OBJECT))
+              .allMatch(object -> exists(copy.hex() + "." + object))
+          ? SqlBlobs.CopyState.READABLE
+          : SqlBlobs.CopyState.MISSING;
+    } catch (SdkException failed) {
+      LOG.debug("The copy {} in the bucket {} cannot be read", copy, url, failed);
+      return SqlBlobs.CopyState.UNREADABLE;
     }
   }
 

@@ -95,6 +95,13 @@ final class SqlBlobs implements BlobStore {
 
   record Part(long checksum, Bytes bytes) {}
 
+  enum CopyState {
+    READABLE,
+    /** The bucket works, but a read of this copy has failed, perhaps only for now. */
+    UNREADABLE,
+    MISSING
+  }
+
   /**
    * The result of looking up a part: the id of its copy, and its data unless that is in the bucket.
    */
@@ -157,8 +164,9 @@ final class SqlBlobs implements BlobStore {
                 Gatherers.mapConcurrent(
                     MAX_CONCURRENT_COPIES,
                     blob -> {
-                      if (!present.contains(blob.digest())
-                          || !hasCopy(blob.digest(), blob.size())) {
+                      if (present.contains(blob.digest())) {
+                        replaceBadCopies(blob, targetOf(blob, target));
+                      } else {
                         copy(blob, targetOf(blob, target));
                       }
                       return blob;
@@ -180,31 +188,36 @@ final class SqlBlobs implements BlobStore {
   }
 
   /**
-   * Returns whether a copy of the blob actually exists. A database restored from a backup may
-   * reference objects that have since been deleted. Such copies are marked as suspect, so that a
-   * new upload is not discarded as a duplicate.
+   * Writes a new copy unless the existing ones can be read. A database restored from a backup may
+   * reference objects that have since been deleted, and a bucket may have lost a disk. The old
+   * copies become suspect only afterwards, so that a failed write changes nothing.
    *
    * @throws UncheckedIOException if the bucket is unavailable
    */
-  private boolean hasCopy(Digest digest, long size) {
-    boolean hasAny = false;
-    for (Copy copy :
-        database
-            .query(sql.get("find_copies").with("digest", digest).with("size", size), Copy::of)
-            .list()) {
-      if (!copy.isInBucket() || bucket == null || bucket.has(copy.id(), size)) {
-        hasAny = true;
-      } else {
-        await(
-            database
-                .writer()
-                .submit(
-                    batch ->
-                        batch.add(
-                            sql.get("distrust_copy").with("id", copy.id()).with("complete", 1))));
-      }
+  private void replaceBadCopies(Blob blob, @Nullable Bucket target) {
+    List<Copy> copies = copiesOf(blob.digest(), blob.size());
+    List<Copy> bad = copies.stream().filter(it -> stateOf(it) != CopyState.READABLE).toList();
+    if (copies.isEmpty() || !bad.isEmpty()) {
+      copy(blob, target);
+      bad.forEach(this::distrust);
     }
-    return hasAny;
+  }
+
+  private List<Copy> copiesOf(Digest digest, long size) {
+    return database
+        .query(sql.get("find_copies").with("digest", digest).with("size", size), Copy::of)
+        .list();
+  }
+
+  private CopyState stateOf(Copy copy) {
+    return copy.isInBucket() && bucket != null
+        ? bucket.stateOf(copy.id(), copy.size())
+        : CopyState.READABLE;
+  }
+
+  private void distrust(Copy copy) {
+    Sql distrust = sql.get("distrust_copy").with("id", copy.id()).with("complete", 1);
+    await(database.writer().submit(batch -> batch.add(distrust)));
   }
 
   private void copy(Blob blob, @Nullable Bucket target) {
@@ -367,7 +380,13 @@ final class SqlBlobs implements BlobStore {
   @Override
   public boolean isLost(Digest digest, long size) {
     try {
-      return !isInFolder(digest, size) && !hasCopy(digest, size);
+      if (isInFolder(digest, size)) {
+        return false;
+      }
+      List<Copy> copies = copiesOf(digest, size);
+      List<Copy> missing = copies.stream().filter(it -> stateOf(it) == CopyState.MISSING).toList();
+      missing.forEach(this::distrust);
+      return missing.size() == copies.size();
     } catch (UncheckedIOException | CompletionException outage) {
       return false;
     }

@@ -6,15 +6,23 @@ import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.grapevine.job.JobId;
 import io.grapevine.job.data.Blob;
+import io.grapevine.job.data.Digest;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** A bucket whose files cannot be read, which no real server can be told to do. */
 @Tag("slow")
@@ -22,6 +30,10 @@ class BucketTest {
   private static final Blob FILE = Blob.of(new byte[] {1});
 
   private final AtomicInteger probes = new AtomicInteger();
+
+  /** The large objects that have been written. No other object of a file can be read. */
+  private final Map<String, byte[]> objects = new ConcurrentHashMap<>();
+
   private volatile boolean isMarkerReadable = true;
   private volatile boolean isWritable = true;
   private HttpServer server;
@@ -33,11 +45,7 @@ class BucketTest {
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.createContext("/", this::answer);
     server.start();
-    bucket =
-        new Bucket(
-            "http://127.0.0.1:%d/files".formatted(server.getAddress().getPort()),
-            "own",
-            () -> false);
+    bucket = new Bucket(url(), "own", () -> false);
     bucket.start(false);
   }
 
@@ -77,11 +85,42 @@ class BucketTest {
     await().until(() -> !bucket.isReadable());
   }
 
+  @Test
+  void unreadableFileIsNotLostAndIsReplacedByItsNextWriter(@TempDir Path folder)
+      throws IOException {
+    Blob file = Blob.of(new byte[20_000]);
+    JobId job = new JobId(new UUID(0, 1));
+    try (Database database = Database.open(DatabaseConfig.of("jdbc:sqlite:" + folder + "/db"))) {
+      database.useBucket(url(), "own", false);
+      BlobStore blobs = database.blobs();
+      blobs.put(job, Stream.of(file));
+      objects.clear();
+      assertThat(blobs.isLost(file.digest(), file.size())).isFalse();
+
+      blobs.put(job, Stream.of(file));
+
+      assertThat(Digest.of(blobs.open(file.digest(), file.size()).array()))
+          .isEqualTo(file.digest());
+    }
+  }
+
+  private String url() {
+    return "http://127.0.0.1:%d/files".formatted(server.getAddress().getPort());
+  }
+
   private void answer(HttpExchange call) throws IOException {
     try (call) {
-      var _ = call.getRequestBody().readAllBytes();
+      byte[] body = call.getRequestBody().readAllBytes();
       String path = call.getRequestURI().getPath();
       boolean isRead = call.getRequestMethod().equals("GET");
+      if (isRead && objects.containsKey(path)) {
+        call.sendResponseHeaders(200, objects.get(path).length);
+        call.getResponseBody().write(objects.get(path));
+        return;
+      }
+      if (body.length > 20_000) {
+        objects.put(path, body);
+      }
       boolean isProbe = isRead && path.endsWith("grapevine-store");
       boolean works =
           isRead ? path.endsWith("absent") || (isProbe && isMarkerReadable) : isWritable;
