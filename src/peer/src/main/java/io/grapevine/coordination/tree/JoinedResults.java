@@ -77,6 +77,13 @@ public final class JoinedResults implements AutoCloseable {
     return content.isJson() && content.body().bytes().stream().read() == '{';
   }
 
+  /** Whether the content is JSON's null, which is the payload of a last step without arguments. */
+  public static boolean isNull(Content content) throws IOException {
+    return content.isJson()
+        && content.files().isEmpty()
+        && content.body().bytes().stream().read() == 'n';
+  }
+
   /**
    * Appends a result.
    *

@@ -80,18 +80,21 @@ record ListSummary(int children, boolean hasLastStep, long bytes) {
 
   private static Optional<String> refusal(Job parent, Child child, ChildPolicy policy)
       throws IOException {
-    boolean needsResultsIn = child.isLast() && JoinedResults.areArguments(child.payload());
-    if (needsResultsIn
-        && child.resultsIn() != null
-        && JoinedResults.wouldReplace(child.payload(), child.resultsIn())) {
+    if (child.resultsIn() == null) {
+      if (child.isLast() && !JoinedResults.isNull(child.payload())) {
+        return Optional.of(
+            "is a last step whose payload the results would replace; make the payload null, or make"
+                + " it an object and name the member for the results (resultsIn)");
+      }
+    } else if (!child.isLast() || !JoinedResults.areArguments(child.payload())) {
+      return Optional.of(
+          "names a member for the results (resultsIn), so it must be a last step whose payload is"
+              + " an object");
+    } else if (JoinedResults.wouldReplace(child.payload(), child.resultsIn())) {
       return Optional.of(
           "has a value in the field that receives the results; omit that field or set it to null");
     }
-    return needsResultsIn == (child.resultsIn() != null)
-        ? policy.refusal(parent, child)
-        : Optional.of(
-            "must have resultsIn if and only if it is a last step whose payload is an object with"
-                + " additional arguments");
+    return policy.refusal(parent, child);
   }
 
   private static RefusedException refused(int place, String reason) {

@@ -275,6 +275,7 @@ abstract class JobTreesContract {
             "{'delay':'PT9000000000000000000S'}",
             "{'resultsIn':'a'}",
             "{'last':true,'payload':{}}",
+            "{'type':'echo','last':true,'payload':['cover']}",
             "{'last':true,'payload':{'a':[]},'resultsIn':'a'}",
             "{'type':'login','last':true,'payload':{},'resultsIn':'a'}",
             LAST + LAST);
