@@ -30,9 +30,11 @@ public record FanOut(
   /**
    * Adds a last step whose payload is the list of the children's results, in order. Build the step
    * with a null payload.
+   *
+   * @throws IllegalStateException if there is a last step already
    */
   public FanOut then(JobBuilder step) {
-    return new FanOut(children, step, null);
+    return withLastStep(step, null);
   }
 
   /**
@@ -41,8 +43,17 @@ public record FanOut(
    *
    * @param member the name in JSON, which a naming strategy may change. The job fails if the
    *     payload is a record or bean without such a member
+   * @throws IllegalStateException if there is a last step already
    */
   public FanOut then(JobBuilder step, String member) {
+    return withLastStep(step, member);
+  }
+
+  private FanOut withLastStep(JobBuilder step, @Nullable String member) {
+    if (lastStep != null) {
+      throw new IllegalStateException(
+          "A FanOut has only one last step. For more steps, let that step return a FanOut.");
+    }
     return new FanOut(children, step, member);
   }
 }

@@ -16,6 +16,9 @@ import java.time.ZoneId;
  *     .submit();
  * }
  *
+ * <p>Repeated calls add to a job's predecessors, requirements, workers, readers and labels. For all
+ * other options, the last call counts.
+ *
  * <p>A malformed value causes an {@link IllegalArgumentException}, at the latest in {@link
  * #submit}.
  */

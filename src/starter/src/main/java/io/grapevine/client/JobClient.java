@@ -100,6 +100,7 @@ public interface JobClient {
    * and can safely be retried.
    *
    * @return false if the job has already finished, or if {@link #find} does not find it
+   * @throws IllegalStateException if the job was submitted in the caller's open transaction
    */
   boolean cancel(JobId id);
 

@@ -91,6 +91,9 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
    */
   void awaitArrival(JobId job) {}
 
+  /** Waits like {@link #awaitArrival} for all jobs that have been committed so far. */
+  void awaitArrivals() {}
+
   /** Whether the calling thread has submitted this job in a transaction that is still open. */
   boolean awaitsCommitOfCaller(JobId job) {
     return Thread.currentThread().equals(open.get(job));

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.grapevine.client.FanOut;
+import io.grapevine.client.JobBuilder;
 import io.grapevine.coordination.tree.FilePlaces;
 import io.grapevine.job.Content;
 import io.grapevine.job.FileEntry;
@@ -72,7 +73,12 @@ final class Payloads {
                         FanOut.class,
                         PathModule.refusal(
                             "A FanOut within another value creates no children. Return it"
-                                + " directly")))
+                                + " directly"))
+                    .addSerializer(
+                        JobBuilder.class,
+                        PathModule.refusal(
+                            "A JobBuilder within a value creates no job. Submit it, or return it"
+                                + " in FanOut.of")))
             .disable(
                 DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES,
                 DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)

@@ -26,6 +26,7 @@ import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -40,6 +41,10 @@ final class PeerJobBuilder implements JobBuilder {
   private final Map<String, String> labels = new HashMap<>();
   private final List<Requirement> hard = new ArrayList<>();
   private final List<Requirement> soft = new ArrayList<>();
+  private final List<io.grapevine.job.JobId> after = new ArrayList<>();
+  private final List<io.grapevine.job.JobId> afterAny = new ArrayList<>();
+  private final List<ReaderName> readers = new ArrayList<>();
+  private final Set<PeerId> workers = new HashSet<>();
   private @Nullable String idempotencyKey;
   private PathModule.@Nullable Written paths;
   private Class<?> payloadClass = Object.class;
@@ -88,6 +93,7 @@ final class PeerJobBuilder implements JobBuilder {
 
   JobRequest request() {
     options.labels(labels).requirements(new Requirements(hard, soft));
+    options.after(after).afterAny(afterAny).readers(readers).workers(workers);
     return new JobRequest(
         defaults.type(),
         defaults.payload(),
@@ -111,13 +117,13 @@ final class PeerJobBuilder implements JobBuilder {
 
   @Override
   public JobBuilder after(JobId... predecessors) {
-    options.after(ids(predecessors));
+    after.addAll(ids(predecessors));
     return this;
   }
 
   @Override
   public JobBuilder afterAny(JobId... predecessors) {
-    options.afterAny(ids(predecessors));
+    afterAny.addAll(ids(predecessors));
     return this;
   }
 
@@ -188,7 +194,7 @@ final class PeerJobBuilder implements JobBuilder {
 
   @Override
   public JobBuilder workers(String... peerIds) {
-    options.workers(Set.copyOf(Arrays.stream(peerIds).map(PeerJobBuilder::peer).toList()));
+    workers.addAll(Arrays.stream(peerIds).map(PeerJobBuilder::peer).toList());
     return this;
   }
 
@@ -201,7 +207,7 @@ final class PeerJobBuilder implements JobBuilder {
   @Override
   public JobBuilder readers(String... clients) {
     try {
-      options.readers(Arrays.stream(clients).map(ReaderName::parse).toList());
+      readers.addAll(Arrays.stream(clients).map(ReaderName::parse).toList());
     } catch (IllegalArgumentException invalid) {
       throw new IllegalArgumentException("A reader " + invalid.getMessage() + ".", invalid);
     }

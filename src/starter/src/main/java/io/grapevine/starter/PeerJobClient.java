@@ -300,6 +300,18 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
     return callStore(() -> service().store().find(internal(id)));
   }
 
+  private void requireCommitted(JobId id, String action) {
+    if (parts
+        .get()
+        .transactions()
+        .filter(it -> it.awaitsCommitOfCaller(internal(id)))
+        .isPresent()) {
+      throw new IllegalStateException(
+          "Job %s does not exist until this transaction commits. %s after the commit."
+              .formatted(id, action));
+    }
+  }
+
   private void awaitArrival(JobId id) {
     parts.get().transactions().ifPresent(it -> it.awaitArrival(internal(id)));
   }
@@ -408,15 +420,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
 
   @Override
   public JobResult await(JobId id, Duration limit) throws InterruptedException, TimeoutException {
-    if (parts
-        .get()
-        .transactions()
-        .filter(it -> it.awaitsCommitOfCaller(internal(id)))
-        .isPresent()) {
-      throw new IllegalStateException(
-          "Job %s cannot start until this transaction commits. Wait for it after the commit."
-              .formatted(id));
-    }
+    requireCommitted(id, "Wait for it");
     CompletableFuture<JobResult> future = result(id);
     try {
       return future.get(TimeUnit.NANOSECONDS.convert(limit), TimeUnit.NANOSECONDS);
@@ -461,6 +465,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
 
   @Override
   public boolean cancel(JobId id) {
+    requireCommitted(id, "Cancel it");
     awaitArrival(id);
     return callStore(() -> service().cancel(internal(id), "cancelled by the client"))
         .filter(answer -> !answer.tooLate())
@@ -503,6 +508,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   }
 
   JobPage list(JobQuery query) {
+    parts.get().transactions().ifPresent(JobTransactions::awaitArrivals);
     return callStore(() -> service().store().list(query));
   }
 

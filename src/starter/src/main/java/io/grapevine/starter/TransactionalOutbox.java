@@ -16,7 +16,6 @@ import io.grapevine.storage.jobs.SqlJobStore;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -186,8 +185,17 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
   void awaitArrival(JobId job) {
     CompletableFuture<Void> arrival = relaying.get(job);
     if (arrival != null) {
-      arrival.copy().completeOnTimeout(null, ARRIVAL_TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
+      awaitBriefly(arrival);
     }
+  }
+
+  @Override
+  void awaitArrivals() {
+    awaitBriefly(CompletableFuture.allOf(relaying.values().toArray(CompletableFuture<?>[]::new)));
+  }
+
+  private static void awaitBriefly(CompletableFuture<Void> arrival) {
+    arrival.copy().completeOnTimeout(null, ARRIVAL_TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
   }
 
   @Override
@@ -317,7 +325,7 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
   public void stop() {
     isRunning = false;
     sweeper.close();
-    relaying.keySet().stream().max(Comparator.naturalOrder()).ifPresent(this::awaitArrival);
+    awaitArrivals();
     sweep();
   }
 

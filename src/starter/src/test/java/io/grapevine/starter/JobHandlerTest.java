@@ -10,6 +10,7 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import io.grapevine.client.BatchItemResult;
 import io.grapevine.client.FanOut;
+import io.grapevine.client.JobBuilder;
 import io.grapevine.client.JobClient;
 import io.grapevine.client.JobContext;
 import io.grapevine.client.JobFailedException;
@@ -158,6 +159,11 @@ class JobHandlerTest {
     @JobHandler("wrapped-party")
     Map<String, FanOut> wrappedParty(List<Pet> pets) {
       return Map.of("party", party(pets));
+    }
+
+    @JobHandler("unsent-party")
+    List<JobBuilder> unsentParty(List<Pet> pets) {
+      return party(pets).children();
     }
 
     @JobHandler("guests")
@@ -363,12 +369,36 @@ class JobHandlerTest {
       delimiter = '|',
       value = {
         "misnamed-party | no JSON member animals for the results. Use one of [host, pets]",
-        "wrapped-party | Return it directly"
+        "wrapped-party | Return it directly",
+        "unsent-party | return it in FanOut.of"
       })
   void fanOutWhoseResultsOrChildrenWouldBeLostFails(String type, String error) {
     assertThatExceptionOfType(JobFailedException.class)
         .isThrownBy(() -> run(type, List.of(new Pet("Leo", 3))))
         .withMessageContaining(error);
+  }
+
+  @Test
+  void fanOutRefusesASecondLastStep() {
+    FanOut saved = FanOut.of(List.of()).then(jobs.job("save", null));
+
+    assertThatExceptionOfType(IllegalStateException.class)
+        .isThrownBy(() -> saved.then(jobs.job("notify", null)))
+        .withMessageContaining("only one last step");
+  }
+
+  @Test
+  void builderAddsToItsListsWithEachCall() {
+    var first = jobs.submit("none", null);
+    var second = jobs.submit("none", null);
+    JobBuilder job = jobs.job("none", null);
+
+    job.after(first).after(second).after(first).afterAny(first).afterAny(second);
+    job.readers("ada").readers("bob");
+
+    var options = ((PeerJobBuilder) job).request().options();
+    assertThat(List.of(options.after(), options.afterAny(), options.readers()))
+        .allSatisfy(list -> assertThat(list).hasSize(2));
   }
 
   @Test

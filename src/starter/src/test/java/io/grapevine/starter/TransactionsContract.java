@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.awaitility.Awaitility.await;
 
+import io.grapevine.client.JobBuilder;
 import io.grapevine.client.JobClient;
 import io.grapevine.client.JobHandler;
 import io.grapevine.client.JobId;
@@ -114,6 +115,7 @@ abstract class TransactionsContract {
               assertThatIllegalStateException()
                   .isThrownBy(() -> jobs.await(submitted, PATIENCE))
                   .withMessageContaining("until this transaction commits");
+              assertThatIllegalStateException().isThrownBy(() -> jobs.cancel(submitted));
               return submitted;
             });
 
@@ -215,6 +217,17 @@ abstract class TransactionsContract {
         .isThrownBy(
             () -> transaction.execute(_ -> jobs.job("letter", "x").idempotencyKey("key").submit()))
         .matches(rejected -> rejected.reason() == JobRejectedException.Reason.KEY_CONFLICT);
+  }
+
+  @Test
+  void selectionFindsAJobRightAfterItsCommit() {
+    for (int round = 0; round < 20; round++) {
+      String name = "r" + round;
+      JobBuilder late = jobs.job("letter", "late").delay(Duration.ofHours(1)).label("round", name);
+      transaction.executeWithoutResult(_ -> late.submit());
+
+      assertThat(jobs.select().label("round", name).cancel()).isOne();
+    }
   }
 
   @Test
