@@ -35,6 +35,7 @@ import org.springframework.dao.DataAccessException;
 import org.springframework.util.ConcurrentReferenceHashMap;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
+import software.amazon.awssdk.core.exception.ApiCallTimeoutException;
 import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
@@ -227,7 +228,8 @@ final class Bucket implements AutoCloseable {
       boolean isOutage =
           failed instanceof S3Exception answer
               ? answer.statusCode() >= 500
-              : failed.getCause() instanceof IOException;
+              : failed instanceof ApiCallTimeoutException
+                  || failed.getCause() instanceof IOException;
       if (!hasWorked || !isOutage) {
         throw unusable(failed);
       }
