@@ -31,6 +31,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.NullAndEmptySource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.test.context.DynamicPropertyRegistry;
 import org.springframework.test.context.DynamicPropertySource;
 
@@ -124,6 +126,19 @@ class TokenTest extends RestTest {
     assertThat(with(token(header, key, "grapevine", "read", -3600)).statusCode()).isEqualTo(401);
   }
 
+  @ParameterizedTest
+  @NullAndEmptySource
+  @ValueSource(strings = " ")
+  void tokenThatNamesNoClientIsRefused(@Nullable String subject) throws Exception {
+    up = true;
+
+    HttpResponse<String> refused =
+        with(sign(null, key, claims("grapevine", "read", 60).subject(subject)));
+
+    problem(refused, 401, "unauthenticated", "Key needed");
+    assertThat(refused.body()).contains("principal-claim-name").doesNotContain("access.key");
+  }
+
   private HttpResponse<String> with(String token) throws IOException, InterruptedException {
     return get("/api/v1/session", "Authorization", "Bearer " + token);
   }
@@ -136,16 +151,25 @@ class TokenTest extends RestTest {
   private static String token(
       @Nullable JOSEObjectType type, RSAKey signer, String audience, String scope, int seconds)
       throws JOSEException {
+    return sign(type, signer, claims(audience, scope, seconds));
+  }
+
+  private static JWTClaimsSet.Builder claims(String audience, String scope, int seconds) {
+    return new JWTClaimsSet.Builder()
+        .issuer(address())
+        .subject("alice")
+        .audience(audience)
+        .claim("scope", scope)
+        .expirationTime(Date.from(Instant.now().plusSeconds(seconds)));
+  }
+
+  private static String sign(
+      @Nullable JOSEObjectType type, RSAKey signer, JWTClaimsSet.Builder claims)
+      throws JOSEException {
     SignedJWT token =
         new SignedJWT(
             new JWSHeader.Builder(JWSAlgorithm.RS256).type(type).keyID("one").build(),
-            new JWTClaimsSet.Builder()
-                .issuer(address())
-                .subject("alice")
-                .audience(audience)
-                .claim("scope", scope)
-                .expirationTime(Date.from(Instant.now().plusSeconds(seconds)))
-                .build());
+            claims.build());
     token.sign(new RSASSASigner(signer));
     return token.serialize();
   }
