@@ -66,7 +66,7 @@ final class ServiceSettingsCheck
     // Without an audience the peer would accept tokens that are meant for another service.
     if ((environment.containsProperty(TOKENS + "issuer-uri")
             || environment.containsProperty(TOKENS + "jwk-set-uri"))
-        && !binder.bind(TOKENS + "audiences", String[].class).isBound()) {
+        && binder.bind(TOKENS + "audiences", String[].class).orElse(new String[0]).length == 0) {
       mistakes.add(
           "%sissuer-uri is set without %<saudiences; set the audience that the issuer writes into tokens for this peer."
               .formatted(TOKENS));

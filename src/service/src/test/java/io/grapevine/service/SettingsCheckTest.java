@@ -275,6 +275,7 @@ public class SettingsCheckTest {
     String audiences = "spring.security.oauth2.resourceserver.jwt.audiences";
 
     assertThat(mistakes(issuer)).contains(audiences);
+    assertThat(mistakes(issuer, audiences + "=")).contains(audiences);
     assertThat(mistakes(issuer, audiences + "=grapevine")).isEmpty();
   }
 
