@@ -307,7 +307,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
         .filter(it -> it.awaitsCommitOfCaller(internal(id)))
         .isPresent()) {
       throw new IllegalStateException(
-          "Job %s does not exist until this transaction commits. %s after the commit."
+          "Job %s is not available until this transaction has ended. %s afterwards, as in a @TransactionalEventListener."
               .formatted(id, action));
     }
   }
@@ -516,7 +516,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   public JobId retry(JobId id) {
     Job dead = stored(id).orElseThrow(() -> unknown(id));
     try {
-      return new Retries(service().store())
+      return new Retries(service().store(), service())
           .retry(dead, JobOptions.DEFAULTS, request -> accepted(service().submit(request)));
     } catch (Retries.NotRetriedException refused) {
       throw new JobRejectedException(Reason.INVALID, String.valueOf(refused.getMessage()), null);

@@ -114,7 +114,7 @@ abstract class TransactionsContract {
               assertThat(jobs.find(submitted)).isEmpty();
               assertThatIllegalStateException()
                   .isThrownBy(() -> jobs.await(submitted, PATIENCE))
-                  .withMessageContaining("until this transaction commits");
+                  .withMessageContaining("until this transaction has ended");
               assertThatIllegalStateException().isThrownBy(() -> jobs.cancel(submitted));
               return submitted;
             });

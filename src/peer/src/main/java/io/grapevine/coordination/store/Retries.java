@@ -1,6 +1,8 @@
 package io.grapevine.coordination.store;
 
+import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
@@ -9,6 +11,7 @@ import io.grapevine.job.JobOptionsBuilder;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.OptionRules;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -18,6 +21,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.StringJoiner;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * depends on it is cancelled. Retrying the shipment is refused until the payment has been retried.
  * Retrying the payment also retries the shipment, which then waits for the new payment job.
  */
-public record Retries(JobReader store) {
+public record Retries(JobReader store, CoordinationService service) {
   /** Thrown if a job cannot be retried. The message explains why, and what to do instead. */
   public static final class NotRetriedException extends Exception {
     NotRetriedException(String detail) {
@@ -37,6 +41,9 @@ public record Retries(JobReader store) {
   }
 
   private static final int PAGE = 100;
+
+  /** The longest wait for the cancellation of one successor. */
+  private static final Duration CANCELLATION_LIMIT = Duration.ofSeconds(10);
 
   /**
    * Builds the cancellation reason for the successor of an unsuccessful job. The first line is the
@@ -54,12 +61,26 @@ public record Retries(JobReader store) {
    * @param changes overrides for the time and attempt options, applied only to this job's retry
    * @param submit a function that submits a request, or throws if that is refused
    * @return the value that {@code submit} returned for this job
+   * @throws StoreAccessException if the store is too slow to cancel the successors. Nothing has
+   *     been retried then.
    */
   public <T> T retry(Job dead, JobOptions changes, Function<JobRequest, T> submit)
       throws NotRetriedException {
-    T retry = submit.apply(requestFor(dead, changes));
-    Set<JobId> retried = new HashSet<>();
-    Deque<JobId> open = new ArrayDeque<>(List.of(dead.id()));
+    JobRequest request = requestFor(dead, changes);
+    // Successors are cancelled some time after the failure, so a prompt retry would miss them.
+    walkSuccessors(dead.id(), this::awaitCancellation);
+    T retry = submit.apply(request);
+    walkSuccessors(dead.id(), successor -> retrySuccessor(successor, submit));
+    return retry;
+  }
+
+  /**
+   * Visits the jobs that need the success of the first one. Once the visitor has accepted a job,
+   * the walk goes on to that job's successors, and does not visit it again.
+   */
+  private void walkSuccessors(JobId first, Predicate<Job> visitor) {
+    Set<JobId> accepted = new HashSet<>();
+    Deque<JobId> open = new ArrayDeque<>(List.of(first));
     while (!open.isEmpty()) {
       JobId predecessor = open.remove();
       JobId after = null;
@@ -68,19 +89,37 @@ public record Retries(JobReader store) {
             store.list(
                 JobQuery.builder(PAGE)
                     .scope(new JobQuery.Scope.OldestFirst(after))
-                    .statuses(Set.of(JobStatus.CANCELLED))
                     .predecessor(predecessor)
                     .build());
         for (Job successor : page.jobs()) {
-          if (!retried.contains(successor.id()) && retrySuccessor(successor, submit)) {
-            retried.add(successor.id());
+          if (successor.spec().options().needsSuccessOf(predecessor)
+              && !accepted.contains(successor.id())
+              && visitor.test(successor)) {
+            accepted.add(successor.id());
             open.add(successor.id());
           }
         }
         after = page.next();
       } while (after != null);
     }
-    return retry;
+  }
+
+  /** Waits for the end of a dead job's successor, and says whether a predecessor caused it. */
+  private boolean awaitCancellation(Job job) {
+    try {
+      if (!job.status().isFinal()
+          && service
+              .await(job.id(), CANCELLATION_LIMIT)
+              .filter(it -> !it.status().isFinal())
+              .isPresent()) {
+        throw new StoreAccessException(
+            "The successor %s of a dead job has not been cancelled yet.".formatted(job.id()));
+      }
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      throw new StoreAccessException("The retry was interrupted.", interrupted);
+    }
+    return store.isCancelledByPredecessor(job.id());
   }
 
   private boolean retrySuccessor(Job job, Function<JobRequest, ?> submit) {

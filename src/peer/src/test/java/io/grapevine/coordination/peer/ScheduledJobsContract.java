@@ -913,6 +913,25 @@ abstract class ScheduledJobsContract {
   }
 
   @Test
+  void retryRightAfterTheFailureTakesTheWholeChainOfSuccessors() throws Exception {
+    List<JobId> chain = new ArrayList<>();
+    chain.add(requester.submit(JobOptions.builder().maxAttempts(1)));
+    while (chain.size() < 6) {
+      chain.add(requester.submit(after(chain.getLast())));
+    }
+    // This one waits for an hour whatever becomes of the chain, so the retry must not wait for it.
+    JobId summary = requester.submit(at(HOUR).afterAny(chain));
+    requester.fail(chain.getFirst(), 1);
+    awaitEnd(chain.getFirst(), JobStatus.FAILED);
+
+    var _ = retry(chain.getFirst());
+
+    assertThat(chain).allMatch(job -> requester.store.retriedBy(job).isPresent());
+    chain.forEach(job -> requester.succeed(requester.store.retriedBy(job).orElseThrow()));
+    assertThat(requester.store.retriedBy(summary)).isEmpty();
+  }
+
+  @Test
   void retryWaitsForTheLatestRetryOfItsPredecessorOrIsRefused() throws Exception {
     JobId charge = requester.submit(JobOptions.builder().maxAttempts(1));
     JobId ship = requester.submit(after(charge));
@@ -1001,7 +1020,8 @@ abstract class ScheduledJobsContract {
 
   private JobId retry(JobId dead) throws Retries.NotRetriedException {
     var _ =
-        new Retries(requester.store).retry(job(dead), JobOptions.DEFAULTS, requester.peer::submit);
+        new Retries(requester.store, requester.peer)
+            .retry(job(dead), JobOptions.DEFAULTS, requester.peer::submit);
     return requester.store.retriedBy(dead).orElseThrow();
   }
 

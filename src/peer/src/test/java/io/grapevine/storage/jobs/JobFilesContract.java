@@ -596,7 +596,7 @@ abstract class JobFilesContract {
   }
 
   JobId retry(JobId dead) throws Retries.NotRetriedException {
-    return new Retries(store)
+    return new Retries(store, peer.coordination)
         .retry(store.find(dead).orElseThrow(), JobOptions.DEFAULTS, this::submit);
   }
 

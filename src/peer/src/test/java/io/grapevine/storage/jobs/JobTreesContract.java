@@ -770,12 +770,13 @@ abstract class JobTreesContract {
     assertThat(ended(dead).status()).isEqualTo(JobStatus.FAILED);
     failing.clear();
     runs.clear();
-    return new Retries(store).retry(job(dead), changes, this::submit);
+    return new Retries(store, peer.coordination).retry(job(dead), changes, this::submit);
   }
 
   private JobId retryCancelled(JobId cancelled) throws Retries.NotRetriedException {
     assertThat(ended(cancelled).status()).isEqualTo(JobStatus.CANCELLED);
-    return new Retries(store).retry(job(cancelled), JobOptions.DEFAULTS, this::submit);
+    return new Retries(store, peer.coordination)
+        .retry(job(cancelled), JobOptions.DEFAULTS, this::submit);
   }
 
   static String echoes(int count) {

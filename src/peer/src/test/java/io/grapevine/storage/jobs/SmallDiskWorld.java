@@ -203,7 +203,8 @@ final class SmallDiskWorld implements AutoCloseable {
 
   JobId retry(JobId dead) throws Retries.NotRetriedException {
     Submission answer =
-        new Retries(store).retry(job(dead), JobOptions.DEFAULTS, requester.coordination::submit);
+        new Retries(store, requester.coordination)
+            .retry(job(dead), JobOptions.DEFAULTS, requester.coordination::submit);
     return ((Submission.Accepted) answer).job().id();
   }
 

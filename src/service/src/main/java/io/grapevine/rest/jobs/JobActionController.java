@@ -411,7 +411,7 @@ final class JobActionController {
   private Job retry(Job dead, JobOptions changes, Caller caller) {
     requireSubmitter(dead, caller);
     try {
-      return new Retries(store).retry(dead, changes, submissions::accept);
+      return new Retries(store, service).retry(dead, changes, submissions::accept);
     } catch (Retries.NotRetriedException refused) {
       throw ProblemException.of(ProblemType.NOT_RETRIED, String.valueOf(refused.getMessage()));
     }
