@@ -113,7 +113,8 @@ export class Client {
     return new Job(this, id, duplicate);
   }
 
-  async #submitFiles(path: string, payload: Payload, key: string = crypto.randomUUID()): Promise<Response> {
+  async #submitFiles(path: string, payload: Payload, givenKey?: string): Promise<Response> {
+    const key = givenKey ?? crypto.randomUUID();
     const send = (references?: Map<Blob, string>) => {
       const { body, headers } = pack(payload, references);
       return this.request(path, { method: 'POST', headers: { ...headers, 'Idempotency-Key': key }, ...upload(body) });
@@ -393,8 +394,8 @@ function jobText(type: string, payload: string, options: JobOptions): string {
   return `${JSON.stringify({ type, ...options }).slice(0, -1)},"payload":${payload}}`;
 }
 
-function submission(body: string, key: string = crypto.randomUUID()): RequestInit {
-  return { method: 'POST', body, headers: { 'Content-Type': 'application/json', 'Idempotency-Key': key } };
+function submission(body: string, key?: string): RequestInit {
+  return { method: 'POST', body, headers: { 'Content-Type': 'application/json', 'Idempotency-Key': key ?? crypto.randomUUID() } };
 }
 
 /**

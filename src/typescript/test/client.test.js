@@ -140,6 +140,13 @@ test('an idempotency key works with a form', async () => {
   await assert.rejects(submit('b'), { name: 'GrapevineError' });
 });
 
+test('an idempotency key of null is no key', async () => {
+  for (const payload of [1, new Blob(['a'])]) {
+    const submit = () => client.submit('mirror', payload, { idempotencyKey: null });
+    assert.notEqual((await submit()).id, (await submit()).id);
+  }
+});
+
 test('a value that would not arrive whole is refused', async () => {
   const values = [NaN, Infinity, 1n, new Map([[1, 2]]), new Set([1]), [undefined], () => 1, Symbol(), new Date(NaN), /a/,
     new Error('a'), Promise.resolve(), new Float32Array([NaN]), new DataView(new ArrayBuffer(1)), new ReadableStream(), new FormData()];
