@@ -288,6 +288,7 @@ class EmbeddedPeerTest {
             "--grapevine.network.mdns=false")) {
       JobClient jobs =
           client(
+              "grapevine.roles=requester,worker",
               "grapevine.network.invitation="
                   + service.getBean(Membership.class).invite(Rights.FULL).toLine());
       String port = service.getEnvironment().getProperty("local.server.port");

@@ -2,6 +2,7 @@ package io.grapevine.starter;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.grapevine.files.PrivateFiles;
+import io.grapevine.network.membership.MembershipFile;
 import io.grapevine.starter.settings.StartupException;
 import io.grapevine.storage.jobs.StoreNetwork;
 import io.grapevine.storage.sql.Database;
@@ -110,9 +111,13 @@ final class EmbeddedDefaults implements Closeable {
       values.put("grapevine.outbox.initialize-schema", "always");
     } else {
       String given = settings.bind(IDENTITY, String.class).orElse(null);
-      boolean needsFolder =
-          !isShared || settings.bind("grapevine.network.invitation", String.class).isBound();
-      identity = given != null ? Path.of(given) : folder(needsFolder).resolve("peer.key");
+      boolean isInvited = hasNetworkSetting(settings, "invitation");
+      identity =
+          given != null ? Path.of(given) : folder(!isShared || isInvited).resolve("peer.key");
+      if (isInvited || hasJoined(settings, identity)) {
+        // As a requester it would keep jobs and schedules in a store that its inviter never sees.
+        values.put("grapevine.roles", "worker");
+      }
     }
     if (store == null && !isShared && dataSource != null && isDurable(dataSource)) {
       LOG.warn(
@@ -132,6 +137,17 @@ final class EmbeddedDefaults implements Closeable {
         dataSource == null
             ? MAX_SLOTS
             : Math.clamp((long) poolSize(dataSource) - RESERVED_CONNECTIONS, 1, MAX_SLOTS));
+  }
+
+  /** Whether an earlier start redeemed an invitation, and no setting names another network. */
+  private static boolean hasJoined(Binder settings, Path identity) {
+    return Files.exists(MembershipFile.beside(identity).path())
+        && !hasNetworkSetting(settings, "secret-file")
+        && !hasNetworkSetting(settings, "key-file");
+  }
+
+  private static boolean hasNetworkSetting(Binder settings, String name) {
+    return settings.bind("grapevine.network." + name, String.class).isBound();
   }
 
   /** Uses the data source as the store if it is PostgreSQL, and returns whether it is. */

@@ -145,7 +145,7 @@ final class PeerFactory {
                 OptionWarnings.log(
                     catalog.handler(it.type()).orElseThrow(),
                     isRequester(),
-                    !network.bootstrap().isEmpty(),
+                    !network.bootstrap().isEmpty() || (isEmbedded && !membership.isInstance()),
                     jobs));
     membership.useOutsideAddresses(
         network.outsideAddresses().isEmpty() ? network.announce() : network.outsideAddresses());

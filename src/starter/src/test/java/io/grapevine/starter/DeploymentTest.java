@@ -146,7 +146,11 @@ class DeploymentTest {
     var application = start("a", OnlyHere.class);
     JobClient jobs = jobs(application);
     var worker =
-        start("b", NewVersion.class, "grapevine.network.invitation=" + invitation(application));
+        start(
+            "b",
+            NewVersion.class,
+            "grapevine.network.invitation=" + invitation(application),
+            "grapevine.roles=requester,worker");
     JobClient remote = jobs(worker);
     assertThat(jobs.await(jobs.submit("day", "remote"), PATIENCE).as(String.class))
         .isEqualTo("remote");
@@ -164,6 +168,18 @@ class DeploymentTest {
     var outcome = guest.store().find(ClientViews.internal(ofGuest)).map(Job::outcome).orElseThrow();
     assertThat(peer.limits().permissions().isRestricted(outcome.requester())).isTrue();
     assertThat(peer.ledger().find(outcome.requester(), outcome.job())).isEmpty();
+  }
+
+  @Test
+  void invitedApplicationIsOnlyAWorkerAlsoWhenItRestartsWithoutTheInvitation() throws Exception {
+    String invitation = "grapevine.network.invitation=" + invitation(start("a", OnlyHere.class));
+
+    for (String[] settings : new String[][] {{invitation}, {}}) {
+      try (var worker = start("b", NewVersion.class, settings)) {
+        assertThatThrownBy(() -> jobs(worker).submit("private", null))
+            .hasMessageContainingAll("only a worker", "grapevine.roles");
+      }
+    }
   }
 
   record Splitter(JobClient jobs) {

@@ -81,7 +81,9 @@ final class RequestRules {
     if (config.queue().maxActive() == 0) {
       return Optional.of(
           new Submission.NotAccepting(
-              "This peer accepts no jobs. Use another peer.", JobQueueLimits.MIN_RETRY_AFTER));
+              "This peer accepts no jobs, because it is only a worker. Use another peer, or add"
+                  + " requester to grapevine.roles.",
+              JobQueueLimits.MIN_RETRY_AFTER));
     }
     return Optional.empty();
   }
