@@ -276,6 +276,35 @@ def test_both_clients_work_in_one_event_loop_after_another(client: Client, page:
     asyncio.run(main())
 
 
+def test_many_waits_share_few_connections_and_delay_no_submission(
+    client: Client, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    counts = [0]
+    send = httpx.AsyncClient.send
+
+    async def counted(pool: httpx.AsyncClient, request: httpx.Request, **options: Any) -> httpx.Response:
+        counts.append(counts[-1] + ("Prefer" in request.headers))
+        try:
+            return await send(pool, request, **options)
+        finally:
+            counts.append(counts[-1] - ("Prefer" in request.headers))
+
+    async def main() -> None:
+        async with AsyncClient() as other:
+            job = await other.submit("unserved")
+            waits = [asyncio.create_task(job.result(PATIENCE)) for _ in range(100)]
+            assert await (await other.submit("mirror", 1)).result(PATIENCE) == 1
+            assert max(counts) == 64
+            with pytest.raises(TimeoutError, match="is still"):
+                await job.result(0.1)
+            await job.cancel()
+            ends = await asyncio.gather(*waits, return_exceptions=True)
+            assert {type(end) for end in ends} == {JobFailed}
+
+    monkeypatch.setattr(httpx.AsyncClient, "send", counted)
+    asyncio.run(main())
+
+
 def test_forked_client_has_its_own_connection(client: Client) -> None:
     def local_address() -> Any:
         return api(client, "GET", "queues").extensions["network_stream"].get_extra_info("client_addr")

@@ -3,6 +3,7 @@
 import { asFile, BINARY, decode, digestOf, encode, type FileEntry, hasChanged, mayBeRounded, pack, type Payload, SMALL_BYTES } from './content.js';
 // `npm run build` generates this module from the OpenAPI contract.
 import type { components } from './contract.js';
+import { limitsOf } from './limits.js';
 
 export type { FileEntry };
 
@@ -207,11 +208,12 @@ export class Client {
     const url = new URL(`${this.url}/api/v1/${path}`);
     const headers = new Headers(init.headers);
     if (this.#key) headers.set('Authorization', `Bearer ${this.#key}`);
+    const limit = limitsOf(this.url)[headers.has('Prefer') ? 'waits' : 'calls'];
     let deadline: number | undefined;
     for (let backoff = 200; ; backoff = Math.min(2 * backoff, 5000)) {
       let error: GrapevineError;
       try {
-        const response = await fetch(url, { ...init, headers });
+        const response = await limit.run(() => fetch(url, { ...init, headers }), init.signal);
         if (response.ok) return response;
         const problem = await response.json().catch(() => null);
         error = new GrapevineError(problem?.detail ?? `${url} returned HTTP ${response.status}.`, response.status);
@@ -280,8 +282,8 @@ export class Job<Result = unknown> {
     const { result } = await this.#awaitSuccess(options);
     const first = result?.files?.[0];
     if (result?.json != null && !first && !result.gone && !mayBeRounded(result.json)) return result.json as Result;
-    const response = await this.#download('result', options.signal);
-    const value = await decode(response, file => this.#file(file, options.signal));
+    const download = async () => decode(await this.#download('result', options.signal), file => this.#file(file, options.signal));
+    const value = await limitsOf(this.#client.url).downloads.run(download, options.signal);
     return (first && value instanceof Blob ? asFile(value, first.name, first.mediaType) : value) as Result;
   }
 
@@ -338,7 +340,10 @@ export class Job<Result = unknown> {
     return (await this.#client.request(`${this.#path}/log`)).text();
   }
 
-  /** Yields the log in chunks as it is written, until the job finishes. */
+  /**
+   * Yields the log in chunks as it is written, until the job finishes. Throws if the connection is lost, which on Node.js
+   * also happens after five minutes without output. The job goes on.
+   */
   async *followLog(): AsyncGenerator<string> {
     await this.#state();
     const response = await this.#client.request(`${this.#path}/log?follow=true`);
@@ -370,7 +375,8 @@ export class Job<Result = unknown> {
   }
 
   async #awaitSuccess({ onProgress, signal }: WaitOptions): Promise<JobState> {
-    const headers = { Prefer: `wait=${onProgress ? 1 : 20}` };
+    // A short poll soon leaves its connection to the next waiting job.
+    const headers = { Prefer: 'wait=1' };
     for (let reported = ''; ; await sleep(50)) {
       const state = await this.#state({ headers, signal });
       if (state.status === 'SUCCEEDED') return state;

@@ -147,6 +147,26 @@ test('an idempotency key of null is no key', async () => {
   }
 });
 
+test('many calls at once share few connections, and waits delay no submission', async t => {
+  const real = fetch;
+  let [open, most] = [0, 0];
+  t.after(() => (globalThis.fetch = real));
+  globalThis.fetch = (url, init) => {
+    most = Math.max(most, ++open);
+    return real(url, init).finally(() => open--);
+  };
+  const stuck = await client.submit('unserved');
+  const waits = Promise.allSettled(Array.from({ length: 100 }, () => stuck.result()));
+  await assert.rejects(stuck.result({ signal: AbortSignal.timeout(10) }), { name: 'TimeoutError' });
+  const numbers = [...Array(100).keys()];
+  const jobs = await Promise.all(numbers.map(number => new Client().submit('mirror', number)));
+  await stuck.cancel();
+
+  assert.deepEqual(await Promise.all(jobs.map(job => job.result())), numbers);
+  assert.ok((await waits).every(end => end.reason instanceof JobFailed));
+  assert.ok(most <= 64 + 32, `${most} requests were open`);
+});
+
 test('a value that would not arrive whole is refused', async () => {
   const values = [NaN, Infinity, 1n, new Map([[1, 2]]), new Set([1]), [undefined], () => 1, Symbol(), new Date(NaN), /a/,
     new Error('a'), Promise.resolve(), new Float32Array([NaN]), new DataView(new ArrayBuffer(1)), new ReadableStream(), new FormData()];

@@ -61,7 +61,6 @@ OnProgress = Callable[[int, str], object]
 _Submission = Callable[["AsyncClient"], Awaitable[list["AsyncJob[Any]"]]]
 
 RETRY_SECONDS = 60
-WAIT_SECONDS = 20
 PAGE_JOBS = 200
 BULK_JOBS = 500
 BULK_BYTES = 4 << 20
@@ -582,9 +581,10 @@ class AsyncJob(Generic[R]):
     async def _await_success(self, deadline: float, on_progress: OnProgress | None) -> Any:
         reported = None
         while True:
-            wait = int(max(0, min(1 if on_progress else WAIT_SECONDS, deadline - time.monotonic())))
-            headers = {"Prefer": f"wait={wait}"}
-            state = await self._state(deadline=deadline, wait=wait, headers=headers)
+            async with self._io.turn_to_poll(deadline):
+                longest = 1 if on_progress else self._io.poll_seconds
+                wait = int(max(0, min(longest, deadline - time.monotonic())))
+                state = await self._state(deadline=deadline, wait=wait, headers={"Prefer": f"wait={wait}"})
             if state["finishedAt"]:
                 _warn_of_mixed_versions(state)
             if state["status"] == "SUCCEEDED":

@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import ipaddress
+import math
 import os
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
@@ -15,6 +16,8 @@ from grapevine._forms import Body
 
 T = TypeVar("T")
 _PARALLEL_CALLS = 4
+# A peer accepts only some hundreds of connections from all its clients.
+_PARALLEL_POLLS = 64
 _LIMITS = httpx.Limits(max_connections=None, max_keepalive_connections=64)
 
 
@@ -27,6 +30,12 @@ def complete(call: Awaitable[T]) -> T:
     raise AssertionError("A blocking call tried to await the event loop.")
 
 
+class _AsyncPool(httpx.AsyncClient):
+    def __init__(self, **options: Any) -> None:
+        super().__init__(**options)
+        self.polls = asyncio.Semaphore(_PARALLEL_POLLS)
+
+
 class Transport:
     """Sends requests with asyncio.
 
@@ -36,6 +45,9 @@ class Transport:
 
     stand_in: ClassVar[Callable[[httpx.Request, Body], httpx.Response] | None] = None
     """Handles all requests in place of a peer while `testing.inline` is active."""
+
+    poll_seconds = 1
+    """The length of a long poll. A short one soon leaves its turn to the next waiting job."""
 
     def __init__(self, url: str) -> None:
         self._is_local = _is_loopback(httpx.URL(url).host)
@@ -55,8 +67,22 @@ class Transport:
 
     async def send(self, body: Body | None, **request: Any) -> httpx.Response:
         """Returns a streaming response. The caller reads it with `chunks` and must `release` it."""
-        pool = self._pool(asyncio.get_running_loop(), httpx.AsyncClient, httpx.AsyncHTTPTransport)
+        pool = self._async_pool()
         return await pool.send(httpx.Request(content=body and self._read(body), **request), stream=True)
+
+    def _async_pool(self) -> _AsyncPool:
+        return self._pool(asyncio.get_running_loop(), _AsyncPool, httpx.AsyncHTTPTransport)
+
+    @contextlib.asynccontextmanager
+    async def turn_to_poll(self, deadline: float) -> AsyncIterator[None]:
+        """Waits until few enough long polls are open, but not beyond the deadline (`time.monotonic`)."""
+        polls = self._async_pool().polls
+        seconds = None if deadline == math.inf else deadline - time.monotonic()
+        with contextlib.ExitStack() as turn:
+            with contextlib.suppress(asyncio.TimeoutError):
+                await asyncio.wait_for(polls.acquire(), seconds)
+                turn.callback(polls.release)
+            yield
 
     async def _read(self, body: Body) -> AsyncIterator[bytes]:
         chunks = iter(body)
@@ -102,6 +128,13 @@ class Transport:
 
 class BlockingTransport(Transport):
     """Blocks its thread and never suspends, so a coroutine that uses only this needs no event loop."""
+
+    poll_seconds = 20
+
+    @contextlib.asynccontextmanager
+    async def turn_to_poll(self, deadline: float) -> AsyncIterator[None]:
+        """Does not wait, since the caller's threads limit the polls."""
+        yield
 
     async def send(self, body: Body | None, **request: Any) -> httpx.Response:
         pool = self._pool(None, httpx.Client, httpx.HTTPTransport)

@@ -1,0 +1,49 @@
+/** Limits the requests that are open at once, because a peer accepts only some hundreds of connections from all its clients. */
+
+/** Runs a limited number of tasks at a time, in the order of their arrival. */
+class Limit {
+  #free: number;
+  readonly #waiting = new Set<() => void>();
+
+  constructor(size: number) {
+    this.#free = size;
+  }
+
+  /** Throws the signal's reason if it aborts before the task has started. */
+  async run<T>(task: () => Promise<T>, signal?: AbortSignal | null): Promise<T> {
+    signal?.throwIfAborted();
+    if (this.#free > 0) this.#free--;
+    else await this.#turn(signal);
+    try {
+      return await task();
+    } finally {
+      const [next] = this.#waiting;
+      if (next) next();
+      else this.#free++;
+    }
+  }
+
+  #turn(signal?: AbortSignal | null): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const start = () => {
+        this.#waiting.delete(start);
+        signal?.removeEventListener('abort', abort);
+        resolve();
+      };
+      const abort = () => {
+        this.#waiting.delete(start);
+        reject(signal?.reason);
+      };
+      this.#waiting.add(start);
+      signal?.addEventListener('abort', abort, { once: true });
+    });
+  }
+}
+
+const byPeer = new Map<string, Record<'calls' | 'waits' | 'downloads', Limit>>();
+
+/** Returns the limits that all clients of the peer share. Long polls have their own, so that they delay no other call. */
+export function limitsOf(url: string) {
+  if (!byPeer.has(url)) byPeer.set(url, { calls: new Limit(32), waits: new Limit(64), downloads: new Limit(16) });
+  return byPeer.get(url)!;
+}
