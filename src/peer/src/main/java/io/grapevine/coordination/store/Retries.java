@@ -77,12 +77,16 @@ public record Retries(JobReader store, CoordinationService service) {
   /**
    * Visits the jobs that need the success of the first one. Once the visitor has accepted a job,
    * the walk goes on to that job's successors, and does not visit it again.
+   *
+   * <p>The successors of a retry include those of the job that it repeats. One of them may have
+   * stayed behind, because another of its predecessors was dead at the time.
    */
   private void walkSuccessors(JobId first, Predicate<Job> visitor) {
     Set<JobId> accepted = new HashSet<>();
     Deque<JobId> open = new ArrayDeque<>(List.of(first));
     while (!open.isEmpty()) {
       JobId predecessor = open.remove();
+      store.find(predecessor).map(it -> it.spec().options().retryOf()).ifPresent(open::add);
       JobId after = null;
       do {
         JobPage page =
@@ -94,6 +98,7 @@ public record Retries(JobReader store, CoordinationService service) {
         for (Job successor : page.jobs()) {
           if (successor.spec().options().needsSuccessOf(predecessor)
               && !accepted.contains(successor.id())
+              && !hasDeadRetry(successor)
               && visitor.test(successor)) {
             accepted.add(successor.id());
             open.add(successor.id());
@@ -102,6 +107,15 @@ public record Retries(JobReader store, CoordinationService service) {
         after = page.next();
       } while (after != null);
     }
+  }
+
+  /** Whether the job's retry is dead too, and so takes its place in a walk. */
+  private boolean hasDeadRetry(Job job) {
+    return store
+        .retriedBy(job.id())
+        .flatMap(store::find)
+        .filter(it -> it.status().isDead())
+        .isPresent();
   }
 
   /** Waits for the end of a dead job's successor, and says whether a predecessor caused it. */

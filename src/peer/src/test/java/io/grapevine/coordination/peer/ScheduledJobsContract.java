@@ -89,6 +89,8 @@ import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Scheduled jobs and schedules, with a real requester on a real store. The test moves the clock,
@@ -929,6 +931,40 @@ abstract class ScheduledJobsContract {
     assertThat(chain).allMatch(job -> requester.store.retriedBy(job).isPresent());
     chain.forEach(job -> requester.succeed(requester.store.retriedBy(job).orElseThrow()));
     assertThat(requester.store.retriedBy(summary)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 2})
+  void successorOfTwoJobsIsRetriedWhenOneOfThemNeedsASecondRetry(int stepsBetween)
+      throws Exception {
+    JobId flaky = requester.submit(JobOptions.builder().maxAttempts(1));
+    JobId other = requester.submit(JobOptions.builder().maxAttempts(1));
+    List<JobId> chain = new ArrayList<>(List.of(flaky));
+    while (chain.size() <= stepsBetween) {
+      chain.add(requester.submit(after(chain.getLast())));
+    }
+    chain.add(requester.submit(after(chain.getLast(), other)));
+    chain.add(requester.submit(after(chain.getLast())));
+    for (JobId job : List.of(flaky, other)) {
+      requester.fail(job, 1);
+      awaitEnd(job, JobStatus.FAILED);
+    }
+    JobId second = retry(flaky);
+    requester.fail(second, 1);
+    awaitEnd(second, JobStatus.FAILED);
+    awaitEnd(
+        latestRetry(chain.get(stepsBetween)),
+        stepsBetween == 0 ? JobStatus.FAILED : JobStatus.CANCELLED);
+    requester.succeed(retry(other));
+
+    var _ = retry(second);
+
+    assertThat(chain).noneMatch(job -> job(latestRetry(job)).status().isFinal());
+    chain.forEach(job -> requester.succeed(latestRetry(job)));
+  }
+
+  private JobId latestRetry(JobId job) {
+    return requester.store.retriedBy(job).map(this::latestRetry).orElse(job);
   }
 
   @Test
