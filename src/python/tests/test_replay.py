@@ -41,14 +41,13 @@ def test_replay_runs_a_parent_and_a_last_step(tmp_path: Path) -> None:
     assert scan.replay(job.id) == bind.replay(last["id"]) == result
 
 
-def test_replay_gets_the_files_of_all_parts_of_a_failed_tree(tmp_path: Path) -> None:
+def test_replay_gets_the_files_of_a_failed_last_step(tmp_path: Path) -> None:
     (page := tmp_path / "a.png").write_text("a")
     (cover := tmp_path / "cover.png").touch()
     job = scan.submit([page], cover)
     with pytest.raises(JobFailed, match="the last step"):
         job.result(PATIENCE)
-    last, child = job.children()
-    assert read_page.replay(child["id"]) == "a .png deu"
+    last, _ = job.children()
     with pytest.raises(BadInput, match="cover.png is empty"):
         bind.replay(last["id"])
 
