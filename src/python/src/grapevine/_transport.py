@@ -78,11 +78,14 @@ class Transport:
         """Waits until few enough long polls are open, but not beyond the deadline (`time.monotonic`)."""
         polls = self._async_pool().polls
         seconds = None if deadline == math.inf else deadline - time.monotonic()
-        with contextlib.ExitStack() as turn:
-            with contextlib.suppress(asyncio.TimeoutError):
-                await asyncio.wait_for(polls.acquire(), seconds)
-                turn.callback(polls.release)
+        turn = asyncio.ensure_future(polls.acquire())
+        try:
+            # Before Python 3.12, `wait_for` can swallow a cancellation.
+            await asyncio.wait([turn], timeout=seconds)
             yield
+        finally:
+            if not turn.cancel() and not turn.cancelled():
+                polls.release()
 
     async def _read(self, body: Body) -> AsyncIterator[bytes]:
         chunks = iter(body)
