@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.hibernate.validator.messageinterpolation.ParameterMessageInterpolator;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ApplicationContextInitializer;
@@ -64,8 +65,8 @@ final class ServiceSettingsCheck
       mistakes.add("server.port must be at most %s.".formatted(MAX_PORT));
     }
     // Without an audience the peer would accept tokens that are meant for another service.
-    if ((environment.containsProperty(TOKENS + "issuer-uri")
-            || environment.containsProperty(TOKENS + "jwk-set-uri"))
+    if (Stream.of("issuer-uri", "jwk-set-uri", "public-key-location")
+            .anyMatch(name -> environment.containsProperty(TOKENS + name))
         && binder.bind(TOKENS + "audiences", String[].class).orElse(new String[0]).length == 0) {
       mistakes.add(
           "%sissuer-uri is set without %<saudiences; set the audience that the issuer writes into tokens for this peer."

@@ -276,6 +276,7 @@ public class SettingsCheckTest {
 
     assertThat(mistakes(issuer)).contains(audiences);
     assertThat(mistakes(issuer, audiences + "=")).contains(audiences);
+    assertThat(mistakes(issuer.replace("issuer-uri", "public-key-location"))).contains(audiences);
     assertThat(mistakes(issuer, audiences + "=grapevine")).isEmpty();
   }
 
