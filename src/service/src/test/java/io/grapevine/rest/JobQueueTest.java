@@ -7,9 +7,11 @@ import static org.awaitility.Awaitility.await;
 import com.sun.net.httpserver.HttpServer;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.directory.PeerNames;
+import io.grapevine.coordination.queue.StoredQueue;
 import io.grapevine.coordination.schedule.Cron;
 import io.grapevine.coordination.schedule.Schedule;
 import io.grapevine.coordination.schedule.ScheduleService;
+import io.grapevine.coordination.store.JobReader;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
@@ -81,23 +83,27 @@ class JobQueueTest {
           }
         });
     limited.start();
-    peer =
-        SpringApplication.run(
-            GrapevineService.class,
-            "--server.port=0",
-            "--grapevine.access.keys.ada.key=" + ADA,
-            "--grapevine.access.keys.ada.right=submit",
-            "--grapevine.access.keys.bob.key=" + BOB,
-            "--grapevine.access.keys.bob.right=submit",
-            "--grapevine.access.keys.operator.key=" + ADMIN,
-            "--grapevine.access.keys.operator.right=admin",
-            "--grapevine.access.key-file=" + data.resolve("access.key"),
-            "--grapevine.identity.key-file=" + data.resolve("peer.key"),
-            "--grapevine.http.endpoints.limited=http://127.0.0.1:" + limited.getAddress().getPort(),
-            "--grapevine.callbacks.allowed-networks=127.0.0.1/32",
-            "--grapevine.storage.url=memory",
-            "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
-            "--grapevine.network.mdns=false");
+    peer = startPeer(data, 1_000_000);
+  }
+
+  private static ConfigurableApplicationContext startPeer(Path data, int maxWaiting) {
+    return SpringApplication.run(
+        GrapevineService.class,
+        "--server.port=0",
+        "--grapevine.jobs.max-waiting=" + maxWaiting,
+        "--grapevine.access.keys.ada.key=" + ADA,
+        "--grapevine.access.keys.ada.right=submit",
+        "--grapevine.access.keys.bob.key=" + BOB,
+        "--grapevine.access.keys.bob.right=submit",
+        "--grapevine.access.keys.operator.key=" + ADMIN,
+        "--grapevine.access.keys.operator.right=admin",
+        "--grapevine.access.key-file=" + data.resolve("access.key"),
+        "--grapevine.identity.key-file=" + data.resolve("peer.key"),
+        "--grapevine.http.endpoints.limited=http://127.0.0.1:" + limited.getAddress().getPort(),
+        "--grapevine.callbacks.allowed-networks=127.0.0.1/32",
+        "--grapevine.storage.url=memory",
+        "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
+        "--grapevine.network.mdns=false");
   }
 
   @AfterAll
@@ -197,6 +203,32 @@ class JobQueueTest {
     assertThat(values(get("jobs?label=test=one&retried=true", "JobPage"), "id"))
         .containsExactly(dead);
     call(BOB, "POST", "jobs/" + dead + "/retry", "", 404);
+  }
+
+  @Test
+  void retryThatAFullQueueStopsHalfwayNamesTheCallThatCompletesIt(@TempDir Path data) {
+    ConfigurableApplicationContext usual = peer;
+    try (var small = startPeer(data, 20)) {
+      peer = small;
+      StoredQueue queue = small.getBean(JobReader.class).queue();
+      String head = echo("1", "'delay':'2h'");
+      List<String> successors =
+          Stream.generate(() -> echo("2", "'after':['%s']".formatted(head))).limit(14).toList();
+      cancel(head);
+      await().atMost(PATIENCE).until(() -> queue.size().jobs() == 0);
+      List<String> others = Stream.generate(() -> echo("3", "'delay':'2h'")).limit(12).toList();
+
+      JsonNode answer = call(ADA, "POST", "jobs/retry?status=CANCELLED&limit=1", "", 202);
+
+      String completion = "jobs/" + head + "/retry";
+      assertThat(text(answer, "/skipped/0/detail")).contains("is full", completion);
+      others.forEach(JobQueueTest::cancel);
+      await().atMost(PATIENCE).until(() -> queue.size().jobs() < 10);
+      call(ADA, "POST", completion, "", 202);
+      assertThat(successors).allMatch(id -> get("jobs/" + id, "Job").path("retriedBy").isString());
+    } finally {
+      peer = usual;
+    }
   }
 
   @Test

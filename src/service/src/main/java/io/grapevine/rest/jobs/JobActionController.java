@@ -2,6 +2,7 @@ package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.directory.PeerNames;
 import io.grapevine.coordination.store.JobPage;
@@ -411,9 +412,25 @@ final class JobActionController {
   private Job retry(Job dead, JobOptions changes, Caller caller) {
     requireSubmitter(dead, caller);
     try {
-      return new Retries(store, service).retry(dead, changes, submissions::accept);
+      return new Retries(store, service)
+          .retry(dead, changes, request -> accept(request, dead.id()));
     } catch (Retries.NotRetriedException refused) {
       throw ProblemException.of(ProblemType.NOT_RETRIED, String.valueOf(refused.getMessage()));
+    }
+  }
+
+  /** Submits the retry of the dead job, or of one of its successors. */
+  private Job accept(JobRequest retry, JobId dead) {
+    try {
+      return submissions.accept(retry);
+    } catch (ProblemException refused) {
+      // The dead job has its retry now, so a filter no longer selects it.
+      throw dead.equals(retry.options().retryOf())
+          ? refused
+          : refused.withDetail(
+              "The job was retried, but its successor %s was not. %s To retry the remaining successors, call POST %s/%s/retry."
+                  .formatted(
+                      retry.options().retryOf(), refused.detail(), JobController.PATH, dead));
     }
   }
 }
