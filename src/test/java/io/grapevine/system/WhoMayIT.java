@@ -357,7 +357,11 @@ class WhoMayIT {
     SignedJWT token =
         new SignedJWT(
             new JWSHeader(JWSAlgorithm.RS256),
-            new JWTClaimsSet.Builder().subject(subject).claim("scope", scope).build());
+            new JWTClaimsSet.Builder()
+                .subject(subject)
+                .audience("grapevine")
+                .claim("scope", scope)
+                .build());
     token.sign(new RSASSASigner(issuer));
     return token.serialize();
   }
@@ -390,6 +394,7 @@ class WhoMayIT {
                 "--server.port=0",
                 "--spring.security.oauth2.resourceserver.jwt.public-key-location="
                     + data.resolve("issuer.pem").toUri(),
+                "--spring.security.oauth2.resourceserver.jwt.audiences=grapevine",
                 "--grapevine.jobs.drain-limit=1s",
                 "--grapevine.name=" + name,
                 "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",

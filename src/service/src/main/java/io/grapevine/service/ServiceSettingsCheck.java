@@ -69,7 +69,7 @@ final class ServiceSettingsCheck
             .anyMatch(name -> environment.containsProperty(TOKENS + name))
         && binder.bind(TOKENS + "audiences", String[].class).orElse(new String[0]).length == 0) {
       mistakes.add(
-          "%sissuer-uri is set without %<saudiences; set the audience that the issuer writes into tokens for this peer."
+          "OIDC tokens are accepted, but %saudiences is not set; set the audience that the issuer writes into tokens for this peer."
               .formatted(TOKENS));
     }
     return mistakes;
