@@ -1,6 +1,7 @@
 package io.grapevine.starter;
 
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import java.util.Iterator;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonGenerator;
 import tools.jackson.databind.BeanDescription;
@@ -9,10 +10,11 @@ import tools.jackson.databind.JavaType;
 import tools.jackson.databind.SerializationConfig;
 import tools.jackson.databind.SerializationContext;
 import tools.jackson.databind.ValueSerializer;
+import tools.jackson.databind.jsonFormatVisitors.JsonFormatVisitorWrapper;
 import tools.jackson.databind.jsontype.TypeSerializer;
 import tools.jackson.databind.module.SimpleModule;
+import tools.jackson.databind.ser.PropertyWriter;
 import tools.jackson.databind.ser.ValueSerializerModifier;
-import tools.jackson.databind.ser.std.DelegatingSerializer;
 import tools.jackson.databind.util.NameTransformer;
 
 /**
@@ -34,43 +36,72 @@ final class TypeIdModule extends SimpleModule {
         });
   }
 
-  private static final class WithTypeId extends DelegatingSerializer {
+  /** Spring Boot 4.0 has Jackson 3.0, which lacks {@code DelegatingSerializer}. */
+  private static final class WithTypeId extends ValueSerializer<Object> {
+    private final ValueSerializer<Object> usual;
     private final JavaType type;
     private final @Nullable TypeSerializer id;
 
+    @SuppressWarnings("unchecked") // Jackson passes only values of the serializer's type.
     WithTypeId(ValueSerializer<?> usual, JavaType type, @Nullable TypeSerializer id) {
-      super(usual);
+      this.usual = (ValueSerializer<Object>) usual;
       this.type = type;
       this.id = id;
-    }
-
-    @Override
-    protected ValueSerializer<Object> newDelegatingInstance(ValueSerializer<?> usual) {
-      return new WithTypeId(usual, type, id);
     }
 
     /** An annotation on the property overrides the one on the class. */
     @Override
     public ValueSerializer<?> createContextual(
         SerializationContext context, @Nullable BeanProperty property) {
-      ValueSerializer<?> usual = context.handleSecondaryContextualization(_delegatee, property);
+      ValueSerializer<?> contextual = context.handleSecondaryContextualization(usual, property);
       return property != null && property.getAnnotation(JsonTypeInfo.class) != null
-          ? usual
-          : new WithTypeId(usual, type, context.findTypeSerializer(type));
-    }
-
-    @Override
-    public ValueSerializer<Object> unwrappingSerializer(NameTransformer names) {
-      return _delegatee.unwrappingSerializer(names);
+          ? contextual
+          : new WithTypeId(contextual, type, context.findTypeSerializer(type));
     }
 
     @Override
     public void serialize(Object value, JsonGenerator out, SerializationContext context) {
       if (id == null) {
-        super.serialize(value, out, context);
+        usual.serialize(value, out, context);
       } else {
-        serializeWithType(value, out, context, id);
+        usual.serializeWithType(value, out, context, id);
       }
+    }
+
+    @Override
+    public void serializeWithType(
+        Object value, JsonGenerator out, SerializationContext context, TypeSerializer given) {
+      usual.serializeWithType(value, out, context, given);
+    }
+
+    @Override
+    public void resolve(SerializationContext context) {
+      usual.resolve(context);
+    }
+
+    @Override
+    public ValueSerializer<Object> unwrappingSerializer(NameTransformer names) {
+      return usual.unwrappingSerializer(names);
+    }
+
+    @Override
+    public boolean isEmpty(SerializationContext context, Object value) {
+      return usual.isEmpty(context, value);
+    }
+
+    @Override
+    public boolean usesObjectId() {
+      return usual.usesObjectId();
+    }
+
+    @Override
+    public Iterator<PropertyWriter> properties() {
+      return usual.properties();
+    }
+
+    @Override
+    public void acceptJsonFormatVisitor(JsonFormatVisitorWrapper visitor, JavaType visited) {
+      usual.acceptJsonFormatVisitor(visitor, visited);
     }
   }
 }
