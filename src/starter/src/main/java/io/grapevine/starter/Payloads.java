@@ -213,7 +213,7 @@ final class Payloads {
 
   /** Returns the properties that have no custom deserialization annotations. */
   private List<BeanProperty> plainMembers(JavaType type) {
-    return schemas.members(type).stream()
+    return schemas.ownMembers(type).stream()
         .filter(
             it ->
                 !it.isVirtual()

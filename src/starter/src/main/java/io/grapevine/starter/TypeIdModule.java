@@ -2,6 +2,7 @@ package io.grapevine.starter;
 
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.util.Iterator;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonGenerator;
 import tools.jackson.databind.BeanDescription;
@@ -82,6 +83,12 @@ final class TypeIdModule extends SimpleModule {
     @Override
     public ValueSerializer<Object> unwrappingSerializer(NameTransformer names) {
       return usual.unwrappingSerializer(names);
+    }
+
+    @Override
+    public @Nullable ValueSerializer<?> withIgnoredProperties(Set<String> names) {
+      ValueSerializer<?> narrowed = usual.withIgnoredProperties(names);
+      return narrowed == null ? null : new WithTypeId(narrowed, type, id);
     }
 
     @Override

@@ -151,6 +151,20 @@ final class TypeSchemas {
     return shapeOf(type).members;
   }
 
+  /**
+   * Returns the properties that are read from an instance of the type itself. Unlike {@link
+   * #members}, it does not look into an unwrapped property, or into a value that is written in
+   * place of the instance.
+   */
+  List<BeanProperty> ownMembers(JavaType type) {
+    List<BeanProperty> own = new ArrayList<>();
+    Shape shape = shapeOf(type);
+    if (!shape.members.isEmpty()) { // Otherwise, the type may have no serializer.
+      shape.getContext().findValueSerializer(type).properties().forEachRemaining(own::add);
+    }
+    return own;
+  }
+
   private Shape shapeOf(JavaType type) {
     Shape shape = new Shape();
     try {

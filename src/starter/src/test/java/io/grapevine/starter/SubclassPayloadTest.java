@@ -4,8 +4,11 @@ import static io.grapevine.starter.TestApplications.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import com.fasterxml.jackson.annotation.JsonValue;
 import io.grapevine.client.JobClient;
 import io.grapevine.client.JobHandler;
 import java.nio.file.Files;
@@ -21,6 +24,8 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.ParameterizedTypeReference;
 import org.springframework.util.Assert;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.annotation.JsonSerialize;
+import tools.jackson.databind.util.StdConverter;
 
 @Tag("slow")
 class SubclassPayloadTest {
@@ -56,7 +61,38 @@ class SubclassPayloadTest {
   record Shelter(
       Envelope<Pet> boxed, @JsonTypeInfo(use = JsonTypeInfo.Id.NONE) Cat withoutTypeId) {}
 
+  record Invoice(String number, @JsonUnwrapped Payment payment) {}
+
+  record Receipt(@JsonValue Payment payment) {}
+
+  @JsonSerialize(converter = Coin.ToPayment.class)
+  record Coin(int cents) {
+    static class ToPayment extends StdConverter<Coin, Payment> {
+      @Override
+      public Payment convert(Coin coin) {
+        return new Payment();
+      }
+    }
+  }
+
+  record Stray(@JsonValue @JsonIgnoreProperties("name") Cat cat) {}
+
   static class Handlers {
+    @JobHandler("invoice")
+    int invoice(Invoice invoice) {
+      return invoice.payment().cents;
+    }
+
+    @JobHandler("receipt")
+    int receipt(Receipt receipt) {
+      return receipt.payment().cents;
+    }
+
+    @JobHandler("coin")
+    int coin(Coin coin) {
+      return coin.cents();
+    }
+
     @JobHandler("payment")
     int payment(Payment payment) {
       return payment.cents;
@@ -131,6 +167,34 @@ class SubclassPayloadTest {
 
     assertThat(jobs.await(jobs.submit("pet", portrait), PATIENCE).as(Pet.class))
         .isInstanceOf(Portrait.class);
+  }
+
+  @Test
+  void payloadThatIsWrittenWithTheMembersOfAnotherClassIsAccepted() throws Exception {
+    Invoice unwrapped = new Invoice("A1", new Payment());
+    Receipt delegating = new Receipt(new Payment());
+
+    assertThat(jobs.await(jobs.submit("invoice", unwrapped), PATIENCE).as(Integer.class))
+        .isEqualTo(5);
+    assertThat(jobs.await(jobs.submit("receipt", delegating), PATIENCE).as(Integer.class))
+        .isEqualTo(5);
+    assertThat(jobs.await(jobs.submit("coin", new Coin(5)), PATIENCE).as(Integer.class))
+        .isEqualTo(5);
+  }
+
+  @Test
+  void subclassInAnUnwrappedMemberIsRefused() {
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> jobs.submit("invoice", new Invoice("A1", new Refund())))
+        .withMessageContainingAll("Refund", "@JsonTypeInfo");
+  }
+
+  @Test
+  void subclassWithTypeInfoOmitsThePropertiesThatItsOwnerIgnores() throws Exception {
+    Stray stray = new Stray(new Cat("Leo"));
+
+    assertThat(jobs.await(jobs.submit("json", stray), PATIENCE).as(JsonNode.class).has("name"))
+        .isFalse();
   }
 
   @Test
