@@ -1,6 +1,7 @@
 package io.grapevine.system;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.storage.sql.TestPostgres;
@@ -223,9 +224,18 @@ class ExampleApplicationIT {
 
   /** These are the oldest supported Spring Boot, and the one with the oldest protobuf. */
   @ParameterizedTest
-  @ValueSource(strings = {"4.0.0", "4.1.0"})
+  @ValueSource(strings = {"4.0.1", "4.1.0"})
   void dashboardWorksOnOlderVersionsOfSpringBoot(String boot) throws Exception {
     checkDashboard(boot);
+  }
+
+  @Test
+  void applicationOnAnUnsupportedSpringBootNamesTheVersionThatItNeeds() throws Exception {
+    copySources("headless");
+    runMaven(pom("starter").replaceFirst("<version>[^<]*", "<version>4.0.0"));
+
+    assertThatThrownBy(() -> Programs.run(project, Programs.java("-jar", "target/shop.jar")))
+        .hasMessageContaining("needs Spring Boot 4.0.1 or later, but this application has 4.0.0");
   }
 
   private void checkDashboard(String boot) throws Exception {
@@ -236,7 +246,7 @@ class ExampleApplicationIT {
     start("--grapevine.dashboard.port=0");
     assertThat(order("apples", 3).body()).isEqualTo("{\"total_cents\":120}");
 
-    assertThat(Files.readString(log())).contains("(v" + boot + ")");
+    assertThat(Files.readString(log())).contains("(v" + boot + ")").doesNotContain("no schema");
 
     Matcher line =
         Pattern.compile("dashboard is at http://127.0.0.1:(\\d+)/.*in the file (.*)")

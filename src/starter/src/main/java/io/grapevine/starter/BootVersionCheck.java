@@ -13,9 +13,10 @@ final class BootVersionCheck
   @Override
   public void initialize(ConfigurableApplicationContext context) {
     String version = String.valueOf(SpringBootVersion.getVersion());
-    if (version.matches("[123]\\..*")) {
+    // The Jackson of 4.0.0 fails to list the annotations of a member that has none.
+    if (version.matches("[123]\\..*|4\\.0\\.0(-.*)?")) {
       throw new StartupException(
-          "Grapevine needs Spring Boot 4.0 or later, but this application has %s."
+          "Grapevine needs Spring Boot 4.0.1 or later, but this application has %s."
               .formatted(version));
     }
   }
