@@ -13,7 +13,7 @@ final class BootVersionCheck
   @Override
   public void initialize(ConfigurableApplicationContext context) {
     String version = String.valueOf(SpringBootVersion.getVersion());
-    // The Jackson of 4.0.0 fails to list the annotations of a member that has none.
+    // Version 4.0.0 has Jackson 3.0.2, on which generating a schema fails for unannotated members.
     if (version.matches("[123]\\..*|4\\.0\\.0(-.*)?")) {
       throw new StartupException(
           "Grapevine needs Spring Boot 4.0.1 or later, but this application has %s."

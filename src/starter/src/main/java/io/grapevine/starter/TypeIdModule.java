@@ -37,7 +37,7 @@ final class TypeIdModule extends SimpleModule {
         });
   }
 
-  /** Spring Boot 4.0 has Jackson 3.0, which lacks {@code DelegatingSerializer}. */
+  /** Adds the type id. It delegates by hand, since Jackson 3.0 lacks DelegatingSerializer. */
   private static final class WithTypeId extends ValueSerializer<Object> {
     private final ValueSerializer<Object> usual;
     private final JavaType type;

@@ -152,14 +152,14 @@ final class TypeSchemas {
   }
 
   /**
-   * Returns the properties that are read from an instance of the type itself. Unlike {@link
-   * #members}, it does not look into an unwrapped property, or into a value that is written in
-   * place of the instance.
+   * Returns the type's own serialized properties. Unlike {@link #members}, it does not follow
+   * {@code @JsonUnwrapped}, {@code @JsonValue} or a converter.
    */
   List<BeanProperty> ownMembers(JavaType type) {
     List<BeanProperty> own = new ArrayList<>();
     Shape shape = shapeOf(type);
-    if (!shape.members.isEmpty()) { // Otherwise, the type may have no serializer.
+    // A type without members may be unserializable, and findValueSerializer would then throw.
+    if (!shape.members.isEmpty()) {
       shape.getContext().findValueSerializer(type).properties().forEachRemaining(own::add);
     }
     return own;
