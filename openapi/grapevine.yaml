@@ -79,7 +79,6 @@ paths:
                   type: echo
                   payload: {greeting: hello}
                   requirements: {soft: [{attribute: region, is: EQUALS, value: eu}]}
-                  policy: FAIR
                   priority: HIGH
                   attemptTimeout: PT10S
               web-scrape:
@@ -220,7 +219,7 @@ paths:
       tags: [jobs]
       summary: Show the status of a job
       description: >-
-        The full job is visible to its submitter, its readers and the peer's administrators. For other clients, or if
+        The full job is visible to its submitter and the peer's administrators. For other clients, or if
         the job is not in this peer's store, the response contains only the broadcast outcome, and outcomeOnly is true.
         If there is no such outcome, the response is a 404 that names the job's requester, if this peer knows it.
       security: [{key: [read]}]
@@ -251,7 +250,7 @@ paths:
       description: >-
         Deletes the job with its payload, result, log and descendants. Its idempotency key remains in effect, and its
         public outcome stays in the ledger. Returns 409 for an unfinished job, a child, or a job whose result a
-        successor still needs. A reader of the job may not delete it.
+        successor still needs.
       security: [{key: [submit]}]
       parameters:
         - $ref: "#/components/parameters/Id"
@@ -347,10 +346,6 @@ paths:
           in: query
           description: As in JobSubmission.
           schema: {type: string, enum: [AT_LEAST_ONCE, AT_MOST_ONCE]}
-        - name: policy
-          in: query
-          description: As in JobSubmission.
-          schema: {type: string, enum: [SOONEST, FAIR]}
         - name: timeout
           in: query
           description: As in JobSubmission.
@@ -367,8 +362,6 @@ paths:
         - $ref: "#/components/parameters/BatchPriority"
         - $ref: "#/components/parameters/BatchRequirements"
         - $ref: "#/components/parameters/BatchWorker"
-        - $ref: "#/components/parameters/BatchPreferredWorker"
-        - $ref: "#/components/parameters/BatchReader"
         - $ref: "#/components/parameters/BatchCallback"
         - $ref: "#/components/parameters/BatchRunAt"
         - $ref: "#/components/parameters/BatchDelay"
@@ -537,7 +530,7 @@ paths:
       description: >-
         Skips the rest of a job's delay, or of the backoff before its next attempt. The job still waits for its
         predecessors, its concurrency key, its queue's rules and a worker. Returns 409 if the job is running or has
-        finished. A reader of the job may not make this call.
+        finished.
       security: [{key: [submit]}]
       parameters:
         - $ref: "#/components/parameters/Id"
@@ -595,7 +588,7 @@ paths:
         Ends the guaranteed one-hour retention of the files of the job and its descendants. The files no longer count
         against the client's quota, and are deleted first when disk space is low. They are still retained while a
         successor, a retry or a callback needs them. This call is idempotent. Returns 409 for an unfinished job or a
-        child. A reader of the job may not release it.
+        child.
       security: [{key: [submit]}]
       parameters:
         - $ref: "#/components/parameters/Id"
@@ -1246,7 +1239,7 @@ paths:
       tags: [batches]
       summary: Submit up to 100 000 items of one type as one request
       description: >-
-        The body is either one item per line, or one JSON document with the fields type, common and items. Each item is
+        The body is either one item per line, or one JSON document with the fields type and items. Each item is
         a JSON value of at most 1 MiB that matches the work type's schema. If an item is invalid, nothing is submitted.
         Each item becomes a child of the batch, which is itself a job: read, list, cancel, retry and delete it under
         /api/v1/jobs.
@@ -1270,10 +1263,6 @@ paths:
           in: query
           description: As in JobSubmission. It applies to each item.
           schema: {type: string, enum: [AT_LEAST_ONCE, AT_MOST_ONCE]}
-        - name: policy
-          in: query
-          description: How to choose the workers, as for a job.
-          schema: {type: string, enum: [SOONEST, FAIR]}
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/Prefer"
         - $ref: "#/components/parameters/BatchTimeout"
@@ -1283,8 +1272,6 @@ paths:
         - $ref: "#/components/parameters/BatchPriority"
         - $ref: "#/components/parameters/BatchRequirements"
         - $ref: "#/components/parameters/BatchWorker"
-        - $ref: "#/components/parameters/BatchPreferredWorker"
-        - $ref: "#/components/parameters/BatchReader"
         - $ref: "#/components/parameters/BatchCallback"
         - $ref: "#/components/parameters/BatchRunAt"
         - $ref: "#/components/parameters/BatchDelay"
@@ -1588,71 +1575,6 @@ paths:
         "409": {$ref: "#/components/responses/MembersFixed"}
         "413": {$ref: "#/components/responses/ContentTooLarge"}
         "415": {$ref: "#/components/responses/UnsupportedMediaType"}
-        "500": {$ref: "#/components/responses/InternalError"}
-        "503": {$ref: "#/components/responses/Unavailable"}
-
-  /api/v1/network/leave:
-    post:
-      operationId: leaveNetwork
-      tags: [members]
-      summary: Leave the network
-      description: >-
-        Asks a currently connected administrator to remove this peer from the member list. The call is rejected while
-        this peer has unfinished jobs, which the error lists.
-      security: [{key: [admin]}]
-      responses:
-        "204":
-          description: This peer has left the network.
-        "400": {$ref: "#/components/responses/BadRequest"}
-        "401": {$ref: "#/components/responses/Unauthenticated"}
-        "403": {$ref: "#/components/responses/Forbidden"}
-        "406": {$ref: "#/components/responses/NotAcceptable"}
-        "409": {$ref: "#/components/responses/MembersFixed"}
-        "500": {$ref: "#/components/responses/InternalError"}
-        "503": {$ref: "#/components/responses/Unavailable"}
-
-  /api/v1/pause:
-    put:
-      operationId: pauseMachine
-      tags: [members]
-      summary: Pause this machine's worker
-      description: >-
-        The machine stops accepting jobs of any type, but can still submit jobs. Running jobs may finish within
-        grapevine.jobs.drain-limit, and are then reassigned to other workers. The pause replaces any earlier one,
-        survives a restart, and is shown in the member list.
-      security: [{key: [admin]}]
-      parameters:
-        - name: seconds
-          in: query
-          required: true
-          description: Length of the pause, at most a week.
-          schema: {type: integer, minimum: 1, maximum: 604800}
-          example: 1
-      responses:
-        "200":
-          description: The machine is paused.
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/Pause"}
-        "400": {$ref: "#/components/responses/BadRequest"}
-        "401": {$ref: "#/components/responses/Unauthenticated"}
-        "403": {$ref: "#/components/responses/Forbidden"}
-        "406": {$ref: "#/components/responses/NotAcceptable"}
-        "500": {$ref: "#/components/responses/InternalError"}
-        "503": {$ref: "#/components/responses/Unavailable"}
-    delete:
-      operationId: endPause
-      tags: [members]
-      summary: End the pause
-      description: Does nothing if the machine is not paused.
-      security: [{key: [admin]}]
-      responses:
-        "204":
-          description: No Content
-        "400": {$ref: "#/components/responses/BadRequest"}
-        "401": {$ref: "#/components/responses/Unauthenticated"}
-        "403": {$ref: "#/components/responses/Forbidden"}
-        "406": {$ref: "#/components/responses/NotAcceptable"}
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
@@ -1968,25 +1890,6 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
-  /problems:
-    get:
-      operationId: listProblems
-      tags: [problems]
-      summary: List the problem types
-      security: [{key: [read]}]
-      responses:
-        "200":
-          description: OK
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/ProblemKindPage"}
-        "400": {$ref: "#/components/responses/BadRequest"}
-        "401": {$ref: "#/components/responses/Unauthenticated"}
-        "403": {$ref: "#/components/responses/Forbidden"}
-        "406": {$ref: "#/components/responses/NotAcceptable"}
-        "500": {$ref: "#/components/responses/InternalError"}
-        "503": {$ref: "#/components/responses/Unavailable"}
-
   /problems/{name}:
     get:
       operationId: getProblem
@@ -2043,11 +1946,6 @@ components:
       in: query
       description: Priority in the queue of the store.
       schema: {type: string, enum: [HIGH, NORMAL, LOW]}
-    BatchReader:
-      name: reader
-      in: query
-      description: An additional client that may read and cancel the job or batch; may be repeated.
-      schema: {type: array, items: {type: string, pattern: "^[!-~]([ -~]{0,126}[!-~])?$"}, maxItems: 16}
     BatchCallback:
       name: callback
       in: query
@@ -2103,14 +2001,8 @@ components:
       name: timeout
       in: query
       description: >-
-        Timeout for the entire batch, measured from when it becomes due, such as 10m. Default: the peer's limit, usually
-        a year.
+        Timeout for the entire batch, measured from when it becomes due, such as 10m. Default: a year.
       schema: {$ref: "#/components/schemas/TimeLimit"}
-    BatchPreferredWorker:
-      name: preferredWorker
-      in: query
-      description: A worker that gets the work whenever it has a free slot.
-      schema: {$ref: "#/components/schemas/PeerId"}
     BatchWorker:
       name: worker
       in: query
@@ -2491,8 +2383,8 @@ components:
         submittedAt: "2027-01-01T03:43:17.599Z", finishedAt: null,
         requester: "12D3KooWLVbXXMLenwgLcBczHYmchwES3cD7fXXu9gmPTp2SLt2k", requesterName: server, submitter: "127.0.0.1",
         worker: null, workerName: null, labels: {team: search}, timeout: PT8760H, maxAttempts: 3, delivery: AT_LEAST_ONCE,
-        requirements: null, policy: null, priority: NORMAL, attemptTimeout: PT10M, workers: [], preferredWorker: null,
-        readers: [], callback: null, runAt: null, delay: null, backoff: null, concurrencyKey: null, concurrencyLimit: null,
+        requirements: null, priority: NORMAL, attemptTimeout: PT10M, workers: [],
+        callback: null, runAt: null, delay: null, backoff: null, concurrencyKey: null, concurrencyLimit: null,
         after: [], afterAny: [], uniqueKey: null, payloadFrom: null, queuedFor: null, waitsFor: null, waitCause: null, retrying: false,
         error: null, nextAttemptAt: null, retryOf: null, retriedBy: null, parent: null, part: null, children: null,
         progress: null, attempts: [], bids: [], refusals: [], callbackStatus: null, outcomeOnly: false}
@@ -2503,8 +2395,8 @@ components:
         submittedAt: "2027-01-01T03:43:19.278Z", finishedAt: null,
         requester: "12D3KooWLVbXXMLenwgLcBczHYmchwES3cD7fXXu9gmPTp2SLt2k", requesterName: server, submitter: "127.0.0.1",
         worker: null, workerName: null, labels: {}, timeout: PT8760H, maxAttempts: 3, delivery: AT_LEAST_ONCE,
-        requirements: null, policy: null, priority: NORMAL, attemptTimeout: PT10M, workers: [], preferredWorker: null,
-        readers: [], callback: null, runAt: null, delay: null, backoff: null, concurrencyKey: null, concurrencyLimit: null,
+        requirements: null, priority: NORMAL, attemptTimeout: PT10M, workers: [],
+        callback: null, runAt: null, delay: null, backoff: null, concurrencyKey: null, concurrencyLimit: null,
         after: [], afterAny: [], uniqueKey: null, payloadFrom: null, queuedFor: null, waitsFor: null, waitCause: null, retrying: false,
         error: null, nextAttemptAt: null, retryOf: "01a2cf58-4768-701a-a40b-1e419436eef2", retriedBy: null, parent: null,
         part: null, children: null, progress: null, attempts: [], bids: [], refusals: [], callbackStatus: null,
@@ -2516,8 +2408,8 @@ components:
         submittedAt: "2027-01-01T03:43:19.678Z", finishedAt: null,
         requester: "12D3KooWLVbXXMLenwgLcBczHYmchwES3cD7fXXu9gmPTp2SLt2k", requesterName: server, submitter: "127.0.0.1",
         worker: null, workerName: null, labels: {}, timeout: PT8760H, maxAttempts: 3, delivery: AT_LEAST_ONCE,
-        requirements: null, policy: null, priority: NORMAL, attemptTimeout: PT10M, workers: [], preferredWorker: null,
-        readers: [], callback: null, runAt: null, delay: null, backoff: null, concurrencyKey: null, concurrencyLimit: null,
+        requirements: null, priority: NORMAL, attemptTimeout: PT10M, workers: [],
+        callback: null, runAt: null, delay: null, backoff: null, concurrencyKey: null, concurrencyLimit: null,
         after: [], afterAny: [], uniqueKey: null, payloadFrom: null, queuedFor: null, waitsFor: null, waitCause: null, retrying: false,
         error: null, nextAttemptAt: null, retryOf: "01a2cf58-48ed-7562-a40b-1e4093c69b33", retriedBy: null, parent: null,
         part: null, children: null, progress: null, attempts: [], bids: [], refusals: [], callbackStatus: null,
@@ -2529,8 +2421,8 @@ components:
         detail: "cancelled by the client", retryable: false}, submittedAt: "2027-01-01T03:43:18.888Z",
         finishedAt: "2027-01-01T03:43:19.098Z", requester: "12D3KooWLVbXXMLenwgLcBczHYmchwES3cD7fXXu9gmPTp2SLt2k",
         requesterName: server, submitter: "127.0.0.1", worker: null, workerName: null, labels: {}, timeout: PT8760H,
-        maxAttempts: 3, delivery: AT_LEAST_ONCE, requirements: null, policy: null, priority: NORMAL, attemptTimeout: PT10M,
-        workers: [], preferredWorker: null, readers: [], callback: null, runAt: null, delay: null, backoff: null,
+        maxAttempts: 3, delivery: AT_LEAST_ONCE, requirements: null, priority: NORMAL, attemptTimeout: PT10M,
+        workers: [], callback: null, runAt: null, delay: null, backoff: null,
         concurrencyKey: null, concurrencyLimit: null, after: [], afterAny: [], uniqueKey: null, payloadFrom: null,
         queuedFor: null, waitsFor: null, waitCause: null, retrying: false, error: "cancelled by the client", nextAttemptAt: null,
         retryOf: null, retriedBy: null, parent: null, part: null, children: null, progress: null, attempts: [], bids: [],
@@ -2647,12 +2539,6 @@ components:
           description: Work type; required unless it is given in the query string.
           examples: [echo]
           pattern: ^[a-z0-9]([a-z0-9.-]{0,62}[a-z0-9])?$
-        common:
-          type: [object, "null"]
-          description: >-
-            Fields that are added to every item. The items must then be objects that do not have these fields. The
-            stored payload has the common fields as its first line, and the media type
-            application/x-ndjson;header=common.
         items:
           type: array
           description: "Inputs of the work type: JSON values that match its schema."
@@ -3016,9 +2902,6 @@ components:
         requirements:
           anyOf: [{$ref: "#/components/schemas/Requirements"}, {type: "null"}]
           description: Requirements on the worker; null for none.
-        policy:
-          anyOf: [{type: string, x-extensible-enum: [SOONEST, FAIR]}, {type: "null"}]
-          description: How to choose the worker; null for the requester's default policy.
         priority: {anyOf: [{type: string, x-extensible-enum: [HIGH, NORMAL, LOW]}, {type: "null"}]}
         attemptTimeout:
           type: [string, "null"]
@@ -3028,13 +2911,6 @@ components:
         workers:
           type: array
           description: The only workers that may run it; empty for any.
-          items: {type: string}
-        preferredWorker:
-          type: [string, "null"]
-          description: The worker that gets the job if that worker has a free slot.
-        readers:
-          type: array
-          description: Additional clients that may read and cancel the job. Clients of other peers end in @ and a peer id.
           items: {type: string}
         runAt:
           type: [string, "null"]
@@ -3156,8 +3032,8 @@ components:
             only the data of the broadcast outcome; all other fields are null or empty.
       required:
         [after, attemptTimeout, attempts, backoff, bids, callback, callbackStatus, children, concurrencyKey, concurrencyLimit,
-        delivery, error, failure, finishedAt, preferredWorker, id, labels, maxAttempts, nextAttemptAt, outcomeOnly, parent,
-        part, policy, priority, progress, queuedFor, readers, refusals, requester, requesterName, requirements, result, retrying,
+        delivery, error, failure, finishedAt, id, labels, maxAttempts, nextAttemptAt, outcomeOnly, parent,
+        part, priority, progress, queuedFor, refusals, requester, requesterName, requirements, result, retrying,
         retriedBy, retryOf, runAt, status, submittedAt, submitter, timeout, type, waitCause, waitsFor, worker, workerName, workers]
       example:
         {id: "01a2cf58-425f-72bb-a40b-1e45c6634f66", type: echo, status: SUCCEEDED, result: {mediaType: application/json,
@@ -3165,8 +3041,8 @@ components:
         count: 3}}, failure: null, submittedAt: "2027-01-01T03:43:17.599Z", finishedAt: "2027-01-01T03:43:17.725Z",
         requester: "12D3KooWLVbXXMLenwgLcBczHYmchwES3cD7fXXu9gmPTp2SLt2k", requesterName: server, submitter: "127.0.0.1",
         worker: "12D3KooWN5A9Nh9WaP8Covr5KB1Y9CuMNtfBBrtNreaiRpMQn2EG", workerName: worker-1, labels: {team: search},
-        timeout: PT8760H, maxAttempts: 3, delivery: AT_LEAST_ONCE, requirements: null, policy: null, priority: NORMAL,
-        attemptTimeout: PT10M, workers: [], preferredWorker: null, readers: [], callback: null, runAt: null, delay: null,
+        timeout: PT8760H, maxAttempts: 3, delivery: AT_LEAST_ONCE, requirements: null, priority: NORMAL,
+        attemptTimeout: PT10M, workers: [], callback: null, runAt: null, delay: null,
         backoff: null, concurrencyKey: null, concurrencyLimit: null, after: [], afterAny: [], uniqueKey: null,
         payloadFrom: null, queuedFor: "PT0.001S", waitsFor: null, waitCause: null, retrying: false, error: null, nextAttemptAt: null,
         retryOf: null, retriedBy: null, parent: null, part: null, children: null, progress: null, attempts: [{number: 1,
@@ -3239,12 +3115,12 @@ components:
         choice:
           type: string
           description: >-
-            For AWARDED, why this worker was chosen among the eligible ones. PREFERRED: it is the job's preferredWorker.
+            For AWARDED, why this worker was chosen among the eligible ones. It is absent if that was not recorded.
             ONLY_AVAILABLE: no other worker was known to have a free slot. SOONEST: its result was expected first, with
             a time penalty for each unmet soft requirement. LEAST_LOADED: several workers were expected to finish at the
             same time, and it had the lowest load. LEAST_WORK: it had done the least work, under the FAIR policy.
             SHORTEST_QUEUE: it was busy, but was expected to finish first among the workers that could hold the job.
-          x-extensible-enum: [PREFERRED, ONLY_AVAILABLE, SOONEST, LEAST_LOADED, LEAST_WORK, SHORTEST_QUEUE]
+          x-extensible-enum: [ONLY_AVAILABLE, SOONEST, LEAST_LOADED, LEAST_WORK, SHORTEST_QUEUE]
         reusedSlot:
           type: boolean
           description: Whether an earlier attempt has already run in this slot since the bid reserved it.
@@ -3344,8 +3220,8 @@ components:
         finishedAt: "2027-01-01T03:43:17.725Z", requester: "12D3KooWLVbXXMLenwgLcBczHYmchwES3cD7fXXu9gmPTp2SLt2k",
         requesterName: server, submitter: "127.0.0.1", worker: "12D3KooWN5A9Nh9WaP8Covr5KB1Y9CuMNtfBBrtNreaiRpMQn2EG",
         workerName: worker-1, labels: {team: search}, timeout: PT8760H, maxAttempts: 3, delivery: AT_LEAST_ONCE,
-        requirements: null, policy: null, priority: NORMAL, attemptTimeout: PT10M, workers: [], preferredWorker: null,
-        readers: [], callback: null, runAt: null, delay: null, backoff: null, concurrencyKey: null, concurrencyLimit: null,
+        requirements: null, priority: NORMAL, attemptTimeout: PT10M, workers: [],
+        callback: null, runAt: null, delay: null, backoff: null, concurrencyKey: null, concurrencyLimit: null,
         after: [], afterAny: [], uniqueKey: null, payloadFrom: null, queuedFor: "PT0.001S", waitsFor: null, waitCause: null, retrying: false,
         error: null, nextAttemptAt: null, retryOf: null, retriedBy: null, parent: null, part: null, children: null,
         progress: null, attempts: [{number: 1, award: 1, worker: "12D3KooWN5A9Nh9WaP8Covr5KB1Y9CuMNtfBBrtNreaiRpMQn2EG",
@@ -3412,7 +3288,7 @@ components:
         timeout:
           type: [string, "null"]
           description: >-
-            Timeout for the entire job, measured from when it first becomes due. Default: the peer's limit, usually a
+            Timeout for the entire job, measured from when it first becomes due. Default and maximum: a
             year.
           examples: [30s, PT30S]
           pattern: ^(?=.*[1-9])(P([0-9]{1,9}D)?(T(?=[0-9])([0-9]{1,9}H)?([0-9]{1,9}M)?([0-9]{1,9}([.][0-9]{1,9})?S)?)?|[0-9]{1,9}(ms|s|m|h|d))$
@@ -3445,11 +3321,6 @@ components:
         requirements:
           anyOf: [{$ref: "#/components/schemas/Requirements"}, {type: "null"}]
           description: "Requirements on the worker's attributes. Default: none."
-        policy:
-          anyOf: [{type: string, enum: [SOONEST, FAIR]}, {type: "null"}]
-          description: >-
-            How to choose among the workers that bid. SOONEST: the worker that is expected to deliver first. FAIR: the
-            worker that has done the least work. Default: the peer's policy.
         priority:
           anyOf:
             - type: string
@@ -3470,20 +3341,6 @@ components:
           description: "Peer ids of the only workers that may run the job. Default: any worker."
           items: {$ref: "#/components/schemas/PeerId"}
           maxItems: 64
-        preferredWorker:
-          anyOf: [{$ref: "#/components/schemas/PeerId"}, {type: "null"}]
-          description: >-
-            The worker that gets the job whenever it has a free slot, even if other workers are faster. Default: none.
-        readers:
-          type: [array, "null"]
-          description: >-
-            Additional clients that may read and cancel the job. Each is the name of one of this peer's keys, or oidc:
-            followed by a token subject.
-          examples: [[alice]]
-          items:
-            type: string
-            pattern: "^[!-~]([ -~]{0,126}[!-~])?$"
-          maxItems: 16
         callback:
           type: [string, "null"]
           description: >-
@@ -3592,8 +3449,8 @@ components:
         submittedAt: "2027-01-01T03:43:19.278Z", finishedAt: "2027-01-01T03:43:19.495Z",
         requester: "12D3KooWLVbXXMLenwgLcBczHYmchwES3cD7fXXu9gmPTp2SLt2k", requesterName: server, submitter: "127.0.0.1",
         worker: null, workerName: null, labels: {}, timeout: PT8760H, maxAttempts: 3, delivery: AT_LEAST_ONCE,
-        requirements: null, policy: null, priority: NORMAL, attemptTimeout: PT10M, workers: [], preferredWorker: null,
-        readers: [], callback: null, runAt: null, delay: null, backoff: null, concurrencyKey: null, concurrencyLimit: null,
+        requirements: null, priority: NORMAL, attemptTimeout: PT10M, workers: [],
+        callback: null, runAt: null, delay: null, backoff: null, concurrencyKey: null, concurrencyLimit: null,
         after: [], afterAny: [], uniqueKey: null, payloadFrom: null, queuedFor: null, waitsFor: null, waitCause: null, retrying: false,
         error: "cancelled by the client", nextAttemptAt: null, retryOf: "01a2cf58-4768-701a-a40b-1e419436eef2",
         retriedBy: null, parent: null, part: null, children: null, progress: null, attempts: [], bids: [], refusals: [],
@@ -3642,7 +3499,7 @@ components:
       example:
         {name: nightly, cron: "0 3 * * *", zone: Europe/Berlin, job: {type: echo, payload: {report: sales},
         labels: {schedule: nightly}, timeout: PT8760H, maxAttempts: 3, delivery: AT_LEAST_ONCE, requirements: null,
-        policy: null, priority: NORMAL, attemptTimeout: PT10M, workers: [], preferredWorker: null, readers: [],
+        priority: NORMAL, attemptTimeout: PT10M, workers: [],
         callback: null, runAt: null, delay: null, backoff: null, concurrencyKey: null, concurrencyLimit: null, after: [],
         afterAny: [], uniqueKey: null, payloadFrom: null}, submitter: "127.0.0.1", paused: false, stopped: null,
         nextRunAt: "2027-01-02T02:00:00Z", lastJob: null, lastJobStatus: null, skippedTurns: 0, lastSkippedAt: null,
@@ -3660,7 +3517,7 @@ components:
       example:
         {items: [{name: nightly, cron: "0 3 * * *", zone: Europe/Berlin, job: {type: echo, payload: {report: sales},
         labels: {schedule: nightly}, timeout: PT8760H, maxAttempts: 3, delivery: AT_LEAST_ONCE, requirements: null,
-        policy: null, priority: NORMAL, attemptTimeout: PT10M, workers: [], preferredWorker: null, readers: [],
+        priority: NORMAL, attemptTimeout: PT10M, workers: [],
         callback: null, runAt: null, delay: null, backoff: null, concurrencyKey: null, concurrencyLimit: null, after: [],
         afterAny: [], uniqueKey: null, payloadFrom: null}, submitter: "127.0.0.1", paused: false, stopped: null,
         nextRunAt: "2027-01-02T02:00:00Z", lastJob: null, lastJobStatus: null, skippedTurns: 0, lastSkippedAt: null,
@@ -3874,10 +3731,6 @@ components:
           description: >-
             Time of the member's last announcement, which is remembered across restarts; null for this peer, or if none
             was received.
-        pausedUntil:
-          type: [string, "null"]
-          format: date-time
-          description: When the member's announced pause ends; null if it is not paused, or is offline.
         version:
           type: [string, "null"]
           description: The member's Grapevine version; null if it is not connected and has not announced itself recently.
@@ -3891,7 +3744,7 @@ components:
         pool:
           type: [string, "null"]
           description: The name of its pool; null if it has none.
-      required: [administrator, children, connected, invitedBy, lastSeen, name, pausedUntil, peerId, pool, self, types, version]
+      required: [administrator, children, connected, invitedBy, lastSeen, name, peerId, pool, self, types, version]
 
     Pool:
       type: object
@@ -3912,20 +3765,6 @@ components:
           type: string
           description: Peer id of the administrator that created the pool, or last set its types.
       required: [children, invitedBy, name, peerId, types]
-
-    Pause:
-      type: object
-      description: A period during which this machine accepts no jobs.
-      properties:
-        until:
-          type: string
-          format: date-time
-          description: When the pause ends.
-        running:
-          type: integer
-          description: Number of jobs that were running on this machine when the pause started.
-      required: [running, until]
-      example: {until: "2027-01-01T04:43:23.507Z", running: 0}
 
     MemberPage:
       type: object
@@ -3948,7 +3787,7 @@ components:
       required: [items, pools, privateNetwork, removed]
       example:
         {items: [{peerId: "12D3KooWLVbXXMLenwgLcBczHYmchwES3cD7fXXu9gmPTp2SLt2k", name: server, self: true,
-        administrator: false, invitedBy: null, connected: false, lastSeen: null, pausedUntil: null, version: "0.1.0-SNAPSHOT",
+        administrator: false, invitedBy: null, connected: false, lastSeen: null, version: "0.1.0-SNAPSHOT",
         types: null, children: true, pool: null}], pools: [], removed: [], privateNetwork: false}
 
     Network:
@@ -4098,16 +3937,6 @@ components:
       example:
         {type: "/problems/job-not-found", title: "Job not found", status: 404,
         description: "This peer has no job with this id that this client may use."}
-
-    ProblemKindPage:
-      type: object
-      description: The types of problems.
-      properties:
-        items: {type: array, items: {$ref: "#/components/schemas/ProblemKind"}}
-      required: [items]
-      example:
-        {items: [{type: "/problems/malformed-json", title: "Malformed JSON", status: 400,
-        description: "The body is not one JSON object in UTF-8 with unique member names. The detail says what is wrong and where."}]}
 
     Progress:
       type: object
@@ -4457,8 +4286,8 @@ components:
         codeVersion:
           type: [string, "null"]
           description: >-
-            The version of the handler code, or null. It is the code-version attribute, which for Python tasks defaults
-            to a hash of the project's sources.
+            The version of the handler code, or null. It is the attribute code-version if the owner has set that, and
+            otherwise a hash of the sources of the Python tasks, which jobs cannot require.
         reloadFailure:
           type: [string, "null"]
           description: Why the worker's latest reload failed, in which case it still runs older code; otherwise null.

@@ -449,12 +449,3 @@ def test_task_and_its_child_get_the_trace_of_their_submitter(client: Client, dep
     id = api(client, "POST", "jobs", body=body, headers={"traceparent": trace}).json()["id"]
     assert client.job(id).result(PATIENCE) == trace
     assert client.submit("trace", depth).result(PATIENCE) == ""
-
-
-def test_job_can_require_the_code_version_that_a_worker_reports(client: Client) -> None:
-    first = client.submit("mirror", 1)
-    first.result(PATIENCE)
-    version = first.state()["attempts"][-1]["codeVersion"]
-    hard = [{"attribute": "code-version", "is": "EQUALS", "value": version}]
-    body = Body(JSON, [json.dumps({"type": "mirror", "payload": 2, "requirements": {"hard": hard}}).encode()])
-    assert client.job(api(client, "POST", "jobs", body=body).json()["id"]).result(PATIENCE) == 2

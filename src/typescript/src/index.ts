@@ -417,9 +417,9 @@ function upload(body: Blob): RequestInit {
   return { body, redirect: 'error', window: null, dispatcher } as RequestInit;
 }
 
-function query({ labels, workers, readers, ...options }: JobOptions): URLSearchParams {
+function query({ labels, workers, ...options }: JobOptions): URLSearchParams {
   const parameters = new URLSearchParams(Object.entries(labels ?? {}).map(label => ['label', label.join('=')]));
-  for (const [name, values] of Object.entries({ ...options, worker: workers, reader: readers })) {
+  for (const [name, values] of Object.entries({ ...options, worker: workers })) {
     for (const value of [values ?? []].flat()) {
       parameters.append(name, typeof value === 'object' ? JSON.stringify(value) : String(value));
     }

@@ -197,13 +197,11 @@ test('options reach the peer with both kinds of payload', async () => {
   }
 });
 
-test('the choice of workers and readers reaches the peer with both kinds of payload', async () => {
+test('the choice of workers reaches the peer with both kinds of payload', async () => {
   const { peerId } = await (await client.request('network')).json();
-  const options = { workers: [peerId], preferredWorker: peerId, readers: ['alice'], policy: 'FAIR' };
   for (const payload of ['json', Buffer.from('raw')]) {
-    const job = await client.submit('reverse', payload, { ...options, labels: null });
-    const { workers, preferredWorker, readers, policy } = await job.state();
-    assert.deepEqual({ workers, preferredWorker, readers, policy }, options);
+    const job = await client.submit('reverse', payload, { workers: [peerId], labels: null });
+    assert.deepEqual((await job.state()).workers, [peerId]);
   }
 });
 

@@ -16,12 +16,9 @@ class Options(TypedDict, total=False):
     max_attempts: int
     delivery: Literal["AT_LEAST_ONCE", "AT_MOST_ONCE"]
     requirements: Mapping[str, Sequence[Mapping[str, Any]]]
-    policy: Literal["SOONEST", "FAIR"]
     priority: Literal["HIGH", "NORMAL", "LOW"]
     attempt_timeout: str | timedelta
     workers: Sequence[str]
-    preferred_worker: str
-    readers: Sequence[str]
     callback: str
     run_at: str | datetime
     delay: str | timedelta

@@ -50,7 +50,7 @@ def as_members(options: Mapping[str, Any]) -> dict[str, Any]:
 def as_query(options: Mapping[str, Any]) -> dict[str, Any]:
     query = json.loads(to_json(as_members(options)))
     query["label"] = [f"{name}={value}" for name, value in query.pop("labels", {}).items()]
-    query["worker"], query["reader"] = query.pop("workers", []), query.pop("readers", [])
+    query["worker"] = query.pop("workers", [])
     return {name: json.dumps(value) if isinstance(value, dict) else value for name, value in query.items()}
 
 

@@ -241,10 +241,10 @@ tests:
       - {series: 'grapevine_machines{machine="a",state="failing"}', values: '1x9'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="GrapevineMachineCannotWork",alertstate="firing"})', eval_time: 5m, exp_samples: [{value: 1}]}
-  - name: GrapevineMachineCannotWork is silent when its owner has paused it
+  - name: GrapevineMachineCannotWork is silent when a machine is ready
     interval: 1m
     input_series:
-      - {series: 'grapevine_machines{machine="a",state="paused"}', values: '1x9'}
+      - {series: 'grapevine_machines{machine="a",state="ready"}', values: '1x9'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="GrapevineMachineCannotWork",alertstate="firing"})', eval_time: 5m, exp_samples: []}
   - name: GrapevineResultsNearLimit fires when results stay above four fifths of their limit

@@ -160,7 +160,7 @@ def test_guides_for_operators_work_as_they_are_written(machines):
     first, other = machines
     install(first, other)
     stop_first = first.start(block("members", "grapevine serve"))
-    join_and_leave(first, other)
+    join_and_remove(first, other)
     run_as_service(first, other)
     run_behind_proxy(first)
     stop_first()
@@ -192,7 +192,7 @@ def invitation(first):
     return re.search(r"grapevine-[\w-]{50,}", first.do(block("members", "grapevine invite --member\n")))[0]
 
 
-def join_and_leave(first, other):
+def join_and_remove(first, other):
     stop = other.start(f"GRAPEVINE_INVITATION={invitation(first)} grapevine serve --join")
     first.until('grapevine members | grep "other-machine *connected"')
 
@@ -206,7 +206,7 @@ def join_and_leave(first, other):
     )
     first.do(block("network-key", "printf") + "cat new.key", "[0-9a-f]{64}")
     first.do("grapevine appoint other-machine", "is an administrator")
-    other.do("grapevine leave", "has left")
+    first.do("grapevine remove other-machine", "was removed")
     stop()
 
 
@@ -267,7 +267,7 @@ def give_keys_to_clients(first):
     )
     first.do(
         f"""curl -fsS -H "Authorization: Bearer {keys["YOUR-KEY-2"]}" -H 'Content-Type: application/json' -H 'Prefer: wait=20' \\
-                 -d {shlex.quote(block("access", '"readers"'))} 127.0.0.1:8080/api/v1/jobs""",
+                 -d '{{"type": "echo", "payload": "hello"}}' 127.0.0.1:8080/api/v1/jobs""",
         "echo",
     )
 

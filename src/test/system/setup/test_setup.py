@@ -59,7 +59,7 @@ def install_and_join():
         peer.type("grapevine serve")
         peer.expect(f"{peer.name} is ready as peer")
     run_job(box, "laptop")
-    box.do("grapevine leave", "has left")
+    laptop.do("grapevine remove box", "was removed")
 
 
 def test_new_users_get_from_the_wheel_to_a_job(users_folder):

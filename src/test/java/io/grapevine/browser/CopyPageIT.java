@@ -41,8 +41,8 @@ class CopyPageIT extends PageFixture {
   void copyOfADeadJobKeepsItsPayloadAndOptions(String mediaType, String body) {
     String query =
         """
-        timeout=1h&attemptTimeout=1m&maxAttempts=7&label=a=b&delivery=AT_MOST_ONCE&policy=FAIR\
-        &priority=LOW&worker=%1$s&preferredWorker=%1$s&reader=alice&backoff={"initial":"2s"}\
+        timeout=1h&attemptTimeout=1m&maxAttempts=7&label=a=b&delivery=AT_MOST_ONCE\
+        &priority=LOW&worker=%1$s&backoff={"initial":"2s"}\
         &requirements={"hard":[{"attribute":"os","is":"EQUALS","value":"linux"}]}\
         &concurrencyKey=NORMAL&concurrencyLimit=2&after=%2$s&afterAny=%3$s\
         &callback=http://127.0.0.1:%4$d/\

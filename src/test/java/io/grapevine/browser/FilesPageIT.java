@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.job.JobId;
+import io.grapevine.job.message.Announcement;
 import io.grapevine.starter.Peer;
+import io.grapevine.work.RunningCode;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,6 +19,7 @@ import javax.sound.sampled.AudioSystem;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.test.util.ReflectionTestUtils;
 
 /** Uploads, previews and versions of code, in a real browser. */
 class FilesPageIT extends PageFixture {
@@ -60,8 +63,7 @@ class FilesPageIT extends PageFixture {
           "--grapevine.http.endpoints.play.url=" + url,
           "--grapevine.http.endpoints.play.enforce-schema=false",
           "--grapevine.http.endpoints.play.payload-schema={\"format\": \"binary\"}",
-          "--grapevine.worker.attributes.code-version=" + (name.equals("studio") ? "v2" : "v1"),
-          "--grapevine.worker.attributes.reload-failure=SyntaxError");
+          "--grapevine.worker.attributes.code-version=" + (name.equals("studio") ? "v2" : "v1"));
     }
     var format = new AudioFormat(8000, 16, 1, true, false);
     var second = new AudioInputStream(new ByteArrayInputStream(new byte[16_000]), format, 8000);
@@ -127,8 +129,15 @@ class FilesPageIT extends PageFixture {
     browser.open(page("laptop"));
 
     browser.see("run different code: v1 on garage-pc; v2 on studio.");
-    browser.see("A reload failed, so it runs older code: SyntaxError");
     assertThat(browser.textOf(".card .types")).contains("transcribe");
+
+    RunningCode.report("v0", "SyntaxError");
+    try {
+      browser.see("A reload failed, so it runs older code: SyntaxError");
+    } finally {
+      // The report applies to all peers of this JVM.
+      ReflectionTestUtils.setField(RunningCode.class, "reported", Announcement.Code.NONE);
+    }
   }
 
   private static void assertOnlyTheSoundPlays() {

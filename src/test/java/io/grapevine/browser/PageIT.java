@@ -116,13 +116,13 @@ class PageIT extends PageFixture {
                 event('BID_RECEIVED', 'one', { slots: 2 }),
                 event('BID_REFUSED', 'one', { reason: 'BUSY' }),
                 event('BID_REFUSED', 'two', { reason: 'BUSY' }),
-                event('AWARDED', 'one', { choice: 'PREFERRED' }),
+                event('AWARDED', 'one', { choice: 'LEAST_WORK' }),
               ]).map(step => step.textContent).join();
             })
             """);
 
     assertThat(text)
-        .contains("1 machine bid, 1 machine refused", "the job prefers this machine")
+        .contains("1 machine bid, 1 machine refused", "it had done the least work")
         .containsOnlyOnce("one: ");
   }
 

@@ -5,8 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.store.JobQuery;
 import io.grapevine.job.Content;
-import io.grapevine.job.JobOptions;
-import io.grapevine.job.ReaderName;
 import io.grapevine.starter.Peer;
 import io.grapevine.testing.TcpRelay;
 import java.io.IOException;
@@ -83,7 +81,7 @@ class PageListsIT extends PageFixture {
     String batch =
         post(
             "attic-nas",
-            "batches?label=show=vine&reader=alice&attemptTimeout=77s",
+            "batches?label=show=vine&attemptTimeout=77s",
             """
             {'type':'echo','items':[{'n':12345678901234567890,'word':'<b>one</b>'},
               {'failure':'permanent'},{'n':3},{'failure':'permanent'}]}\
@@ -102,10 +100,8 @@ class PageListsIT extends PageFixture {
     browser.see("show=vine");
     JobQuery latest = JobQuery.builder(1).build();
     assertThat(peer("attic-nas").getBean(Peer.class).coordination().store().list(latest).jobs())
-        .map(retried -> retried.spec().options())
-        .allMatch(options -> Duration.ofSeconds(77).equals(options.attemptTimeout()))
-        .flatExtracting(JobOptions::readers)
-        .containsExactly(new ReaderName("alice"));
+        .map(retried -> retried.spec().options().attemptTimeout())
+        .containsExactly(Duration.ofSeconds(77));
     browser.click("Jobs");
     browser.see("2 of 4 children");
   }

@@ -42,7 +42,7 @@ class ContractIT {
                     BodyPublishers.ofString(
                         """
                         {"type":"echo","payload":{"a":1},"timeout":"PT20.5S","priority":"HIGH",
-                         "attemptTimeout":"PT10.25S","policy":"FAIR"}
+                         "attemptTimeout":"PT10.25S"}
                         """)));
     String id = JsonMapper.shared().readTree(job).path("id").asString();
 

@@ -33,6 +33,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
@@ -73,7 +74,6 @@ class NetworkIT {
   @DynamicPropertySource
   static void endpoints(DynamicPropertyRegistry registry) {
     registry.add("grapevine.http.endpoints.http", () -> webAddress() + "/double");
-    registry.add("grapevine.jobs.keep-all-outcomes", () -> true);
     registry.add("grapevine.identity.key-file", () -> "target/network-it/peer.key");
     registry.add("grapevine.storage.url", () -> "jdbc:sqlite:target/network-it/grapevine.db");
   }
@@ -211,31 +211,27 @@ class NetworkIT {
   }
 
   @Test
-  void everyPeerHasTheSignedOutcomeAndDropsAForgedOne() {
-    JsonNode job = submit("{\"type\":\"echo\",\"payload\":\"hello\"}");
-
-    List<Peer> peers = new ArrayList<>(living());
-    peers.add(requester);
-    for (Peer peer : peers) {
-      await().atMost(PATIENCE).until(() -> outcome(peer, id(job)).isPresent());
-    }
-    List<Bytes> envelopes = peers.stream().map(peer -> envelope(peer, id(job))).toList();
-    assertThat(envelopes).allMatch(envelopes.getFirst()::equals);
-
-    byte[] forged = envelopes.getFirst().array().clone();
-    forged[forged.length - 1] ^= 1;
-    long before = outcomes(requester).size();
-    try (Eavesdropper forger =
-        new Eavesdropper("/grapevine/1/outcomes", new ConcurrentLinkedQueue<>())) {
+  void requesterPublishesTheSignedOutcomeAndDropsAForgedOne() {
+    var overheard = new ConcurrentLinkedQueue<byte[]>();
+    try (Eavesdropper forger = new Eavesdropper("/grapevine/1/outcomes", overheard)) {
       await().atMost(PATIENCE).until(() -> forger.isHeardBy(requester));
+      JsonNode job = submit("{\"type\":\"echo\",\"payload\":\"hello\"}");
+
+      await().atMost(PATIENCE).until(() -> outcome(requester, id(job)).isPresent());
+      byte[] signed = envelope(requester, id(job)).array();
+      await()
+          .atMost(PATIENCE)
+          .until(() -> overheard.stream().anyMatch(it -> Arrays.equals(it, signed)));
+
+      byte[] forged = signed.clone();
+      forged[forged.length - 1] ^= 1;
+      int before = outcomes(requester).size();
       forger.publish(forged);
-      // A later job is heard by all, so the forged outcome would have been.
+      // A later job takes longer than the forged outcome needs to arrive.
       JsonNode later = submit("{\"type\":\"echo\",\"payload\":\"again\"}");
-      for (Peer peer : peers) {
-        await().atMost(PATIENCE).until(() -> outcome(peer, id(later)).isPresent());
-      }
+      await().atMost(PATIENCE).until(() -> outcome(requester, id(later)).isPresent());
+      assertThat(outcomes(requester)).hasSize(before + 1);
     }
-    assertThat(outcomes(requester)).hasSize((int) before + 1);
   }
 
   /** An offer names no job, so the mark is a requirement that all workers meet. */
@@ -249,12 +245,6 @@ class NetworkIT {
 
   private static boolean hasMark(String mark, byte[] offer) {
     return new String(offer, StandardCharsets.ISO_8859_1).contains(mark);
-  }
-
-  private List<Peer> living() {
-    return network.workers().stream()
-        .filter(worker -> requester.host().isConnected(worker.peerId()))
-        .toList();
   }
 
   private List<String> workerIds() {

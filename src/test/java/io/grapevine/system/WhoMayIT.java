@@ -71,9 +71,6 @@ class WhoMayIT {
   private static final String SECRET = "secret";
   private static final String ECHO = "\"type\":\"echo\",\"labels\":{\"a\":\"secret\"},\"payload\":";
 
-  /** Every column that has a name. A key with the right metrics gains nothing by it. */
-  private static final List<String> NAMED = List.of("prometheus", "rita", "ben", "boss");
-
   @TempDir private static Path data;
 
   private final HttpClient http = HttpClient.newHttpClient();
@@ -82,10 +79,9 @@ class WhoMayIT {
   private ConfigurableApplicationContext laptop;
   private ConfigurableApplicationContext nas;
   private User ada;
-  private Work unnamed;
-  private Work named;
+  private Work ofAda;
 
-  /** A finished job and a finished batch of Ada. */
+  /** A finished job and a finished batch of one client. */
   private record Work(String job, String batch) {}
 
   @BeforeAll
@@ -103,15 +99,10 @@ class WhoMayIT {
             "--grapevine.roles=requester");
     Invitation invitation = laptop.getBean(NetworkMembers.class).invite(Rights.FULL);
     JoinClient.join(invitation, identity("nas"), MembershipFile.beside(keyFile("nas")));
-    nas =
-        start(
-            "nas",
-            "boss:admin ben:submit root:admin",
-            "--grapevine.worker.allowed-requesters=ada@%1$s,oidc:ada@%1$s".formatted(id(laptop)));
+    nas = start("nas", "boss:admin ben:submit root:admin");
     await().atMost(PATIENCE).until(() -> knows(laptop, nas) && knows(nas, laptop));
     ada = new User(laptop, key("ada"));
-    unnamed = work(List.of());
-    named = work(NAMED);
+    ofAda = work(ada);
     User root = new User(laptop, key("root"));
     User boss = new User(nas, key("boss"));
     await()
@@ -119,7 +110,7 @@ class WhoMayIT {
         .until(
             () ->
                 Stream.of(root, boss)
-                    .allMatch(user -> user.get("/api/v1/outcomes").body().contains(unnamed.job())));
+                    .allMatch(user -> user.get("/api/v1/outcomes").body().contains(ofAda.job())));
   }
 
   @AfterAll
@@ -177,10 +168,8 @@ class WhoMayIT {
               .map(path -> user.may("GET", "/api/v1/" + path))
               .toList();
       case "submit jobs" -> Stream.of(JOBS, BATCHES).map(path -> user.may("POST", path)).toList();
-      case "read a job that names it" -> reads(user, named);
-      case "cancel a job that names it" -> cancels(user, named);
-      case "read the jobs of others" -> reads(user, unnamed);
-      case "cancel the jobs of others" -> cancels(user, unnamed);
+      case "read the jobs of others" -> reads(user, ofAda);
+      case "cancel the jobs of others" -> cancels(user, ofAda);
       case "invite machines" ->
           List.of(
               user.send("POST", INVITATIONS, "{\"member\":true}").statusCode() == 201,
@@ -210,22 +199,22 @@ class WhoMayIT {
   }
 
   @Test
-  void runNowReleaseAndDeletionAreForTheSubmitterButNotForAReader() {
+  void runNowReleaseAndDeletionAreForTheSubmitterButNotForAnotherClient() {
     String job =
-        ada.send("POST", JOBS, "{" + ECHO + "1,\"delay\":\"2h\",\"readers\":[\"ben\"]}")
+        ada.send("POST", JOBS, "{" + ECHO + "1,\"delay\":\"2h\"}")
             .headers()
             .firstValue("Location")
             .orElseThrow();
     User ben = user("`submit`");
 
-    assertThat(ben.send("POST", job + "/run", "").statusCode()).isEqualTo(403);
+    assertThat(ben.send("POST", job + "/run", "").statusCode()).isEqualTo(404);
     assertThat(ada.send("POST", job + "/run", "").statusCode()).isEqualTo(202);
     await().atMost(PATIENCE).until(() -> ada.get(job + "/result").statusCode() == 200);
 
-    assertThat(ben.send("POST", job + "/release", "").statusCode()).isEqualTo(403);
+    assertThat(ben.send("POST", job + "/release", "").statusCode()).isEqualTo(404);
     assertThat(ada.send("POST", job + "/release", "").statusCode()).isEqualTo(204);
 
-    assertThat(ben.send("DELETE", job, "").statusCode()).isEqualTo(403);
+    assertThat(ben.send("DELETE", job, "").statusCode()).isEqualTo(404);
     assertThat(ada.send("DELETE", job, "").statusCode()).isEqualTo(204);
     assertThat(ada.get(job + "/result").statusCode()).isEqualTo(404);
   }
@@ -233,34 +222,36 @@ class WhoMayIT {
   @Test
   void listsAndSearchHaveOnlyTheJobsOfTheirClient() {
     User ben = user("`submit`");
+    Work ofBen = work(ben);
 
     for (String list : List.of(JOBS, JOBS + "?search=secret", JOBS + "?label=a=secret")) {
-      assertThat(ben.get(list).body()).contains(named.job()).doesNotContain(unnamed.job());
-      assertThat(ada.get(list).body()).contains(named.job(), unnamed.job());
+      assertThat(ben.get(list).body()).contains(ofBen.job()).doesNotContain(ofAda.job());
+      assertThat(ada.get(list).body()).contains(ofAda.job()).doesNotContain(ofBen.job());
     }
-    assertThat(ben.get(JOBS).body()).contains(named.batch()).doesNotContain(unnamed.batch());
-    assertThat(ben.get(JOBS + "?parent=" + named.batch()).body()).contains("\"submitter\":\"ada\"");
-    assertThat(ben.seesSecret(JOBS + "?parent=" + unnamed.batch())).isFalse();
+    assertThat(ben.get(JOBS).body()).contains(ofBen.batch()).doesNotContain(ofAda.batch());
+    assertThat(ben.get(JOBS + "?parent=" + ofBen.batch()).body()).contains("\"submitter\":\"ben\"");
+    assertThat(ben.seesSecret(JOBS + "?parent=" + ofAda.batch())).isFalse();
   }
 
   @Test
   void streamOfAllJobsHasOnlyTheJobsOfItsClient() {
-    HttpRequest follow = user("`read`").request("GET", JOBS + "/events", "").build();
+    User ben = user("`submit`");
+    HttpRequest follow = ben.request("GET", JOBS + "/events", "").build();
     try (Stream<String> lines = send(follow, BodyHandlers.ofLines()).body()) {
       Iterator<String> data = lines.filter(line -> line.startsWith("data:")).iterator();
       assertThat(data.next()).isEqualTo("data: {}");
 
-      job(ada, List.of());
-      String forRita = job(ada, List.of("rita"));
+      job(ada);
+      String own = job(ben);
 
-      assertThat(data.next()).contains(forRita);
+      assertThat(data.next()).contains(own);
     }
   }
 
   @Test
   void otherClientGetsThePublicOutcomeAndNoMore() {
     for (String column : List.of("`read`", "Member")) {
-      assertThat(user(column).get(JOBS + "/" + unnamed.job()).body())
+      assertThat(user(column).get(JOBS + "/" + ofAda.job()).body())
           .contains("\"outcomeOnly\":true", "SUCCEEDED")
           .doesNotContain(SECRET, "\"ada\"");
     }
@@ -268,15 +259,7 @@ class WhoMayIT {
 
   @Test
   void keyThatBothPeersHaveReadsJobsOnlyAtTheirRequester() {
-    assertThat(reads(new User(nas, key("root")), named)).containsOnly(false);
-  }
-
-  @Test
-  void readerOfAnotherMachineIsRefused() {
-    var answer = ada.send("POST", JOBS, "{" + ECHO + "1,\"readers\":[\"boss@nas\"]}");
-
-    assertThat(answer.statusCode()).isEqualTo(400);
-    assertThat(answer.body()).contains("/readers/0", "must be a client of this peer");
+    assertThat(reads(new User(nas, key("root")), ofAda)).containsOnly(false);
   }
 
   @Test
@@ -284,17 +267,16 @@ class WhoMayIT {
     String none = JobId.at(1, 2, 3).toString();
     User stranger = new User(nas, key("guess"));
 
-    HttpResponse<String> answer = stranger.get(JOBS + "/" + named.job());
+    HttpResponse<String> answer = stranger.get(JOBS + "/" + ofAda.job());
 
     assertThat(answer.statusCode()).isEqualTo(401);
-    assertThat(answer.body().replace(named.job(), none))
+    assertThat(answer.body().replace(ofAda.job(), none))
         .isEqualTo(stranger.get(JOBS + "/" + none).body());
   }
 
   @Test
   void subjectReadsOnlyItsOwnJobsUnlessItIsAnAdministrator() throws JOSEException {
-    String result =
-        JOBS + "/" + job(new User(laptop, token("ada", "submit")), List.of()) + "/result";
+    String result = JOBS + "/" + job(new User(laptop, token("ada", "submit"))) + "/result";
 
     assertThat(new User(laptop, token("ada", "read")).seesSecret(result)).isTrue();
     assertThat(new User(laptop, token("eve", "submit")).seesSecret(result)).isFalse();
@@ -305,35 +287,19 @@ class WhoMayIT {
   void clientCannotPoseAsAnotherClient() {
     String[] forged = {"X-Client-Id", "ada"};
 
-    assertThat(reads(new User(laptop, "", forged), named)).containsOnly(false);
-    assertThat(reads(new User(laptop, key("ben"), forged), unnamed)).containsOnly(false);
+    assertThat(reads(new User(laptop, "", forged), ofAda)).containsOnly(false);
+    assertThat(reads(new User(laptop, key("ben"), forged), ofAda)).containsOnly(false);
   }
 
-  @Test
-  void workerRefusesAClientThatItDoesNotAllow() {
-    String job = "{" + ECHO + "1,\"timeout\":\"1h\"}";
-    User ben = user("`submit`");
-    String path = JOBS + "/" + idOf(ben.send("POST", JOBS, job));
-
-    await().atMost(PATIENCE).until(() -> ben.get(path).body().contains("DECLINED"));
-
-    assertThat(ben.get(path).body()).contains("this client is not allowed");
-    job(ada, List.of());
-    assertThat(ben.send("POST", path + "/cancel", "").statusCode()).isEqualTo(202);
-  }
-
-  private Work work(List<String> readers) {
-    String query = readers.stream().map("&reader="::concat).reduce("", String::concat);
+  private static Work work(User submitter) {
     String items = "{\"type\":\"echo\",\"items\":[\"secret\"]}";
-    String batch = idOf(ada.send("POST", BATCHES + "?label=a=secret" + query, items));
-    awaitSuccess(ada, JOBS + "/" + batch);
-    return new Work(job(ada, readers), batch);
+    String batch = idOf(submitter.send("POST", BATCHES + "?label=a=secret", items));
+    awaitSuccess(submitter, JOBS + "/" + batch);
+    return new Work(job(submitter), batch);
   }
 
-  private static String job(User submitter, List<String> readers) {
-    String names = JsonMapper.shared().writeValueAsString(readers);
-    String id =
-        idOf(submitter.send("POST", JOBS, "{%s\"secret\",\"readers\":%s}".formatted(ECHO, names)));
+  private static String job(User submitter) {
+    String id = idOf(submitter.send("POST", JOBS, "{%s\"secret\"}".formatted(ECHO)));
     awaitSuccess(submitter, JOBS + "/" + id);
     return id;
   }

@@ -1,10 +1,10 @@
 // The home page: the machines, their current jobs, and problems that need attention.
 
 import { showActivity } from './activity.js';
-import { call, get, now } from './api.js';
+import { get, now } from './api.js';
 import { changeAll } from './dead-jobs.js';
 import { h, render } from './dom.js';
-import { clock, count, elapsed, milliseconds, peerName, plural, span } from './format.js';
+import { count, elapsed, milliseconds, peerName, plural, span } from './format.js';
 import { jobName } from './job-name.js';
 import { emptyJobs, jobHeads, jobRow } from './jobs.js';
 import { every, paced, updates } from './updates.js';
@@ -24,7 +24,6 @@ const LATEST = 6;
 const SHOWN_PER_MACHINE = 3;
 const MAX_TYPES = 8;
 const MAX_OFF = 24;
-const PAUSE_HOURS = 2;
 const CHILDREN_INTERVAL = 2000;
 const EXAMINATION_INTERVAL = 120000;
 /** Shorter interval while there is a problem, so that its warning disappears soon after it is fixed. */
@@ -187,7 +186,7 @@ function machines(seen, may) {
     h(
       'ul',
       { class: 'machines', 'aria-label': 'Machines' },
-      all.map(one => card(one, seen, may)),
+      all.map(one => card(one, seen)),
       network.off.slice(0, MAX_OFF).map(offCard),
     ),
     all.every(one => one.self) &&
@@ -216,7 +215,7 @@ function mixedVersions(all) {
   );
 }
 
-function card(one, { running }, may) {
+function card(one, { running }) {
   // A parent that waits for its children occupies no machine. If a machine has more jobs than slots, the newest ones wait there.
   const jobs = running.filter(job => job.worker === one.peerId && !job.children).slice(-(one.load?.slots ?? 0));
   return h(
@@ -241,7 +240,6 @@ function card(one, { running }, may) {
       ),
     one.codeVersion && h('p', { class: 'hint' }, `Code ${one.codeVersion}`),
     !one.self && one.reach && one.reach.way !== 'DIRECT' && h('p', { class: 'quiet', title: one.reach.detail }, reached(one.reach)),
-    one.self && one.load && may('admin') && h('p', { class: 'hint' }, pauseButton(network.pauses.get(one.peerId))),
     h(
       'ul',
       { class: 'doing' },
@@ -263,17 +261,6 @@ function card(one, { running }, may) {
           h('a', { href: link('jobs', { status: 'RUNNING', worker: one.peerId }) }, `${count(jobs.length - SHOWN_PER_MACHINE)} more`),
         ),
     ),
-  );
-}
-
-function pauseButton(isPaused) {
-  return action(
-    isPaused ? 'Resume work' : `Pause for ${PAUSE_HOURS} hours`,
-    async () => {
-      await (isPaused ? call('DELETE', 'pause') : call('PUT', 'pause', { parameters: { seconds: PAUSE_HOURS * 3600 } }));
-      await network.read();
-    },
-    { class: 'link' },
   );
 }
 
@@ -310,17 +297,16 @@ function offCard(one) {
 
 /**
  * Renders a machine's load. Slots differ by work type, so no total capacity is shown. A machine without work types currently accepts no
- * jobs, because it is outside its working hours, busy with other programs, or shutting down.
+ * jobs, because it is outside its working hours or shutting down.
  *
  * @param known the number of jobs known to run there, which can be more recent than the machine's periodic announcement
  */
-export function load({ peerId, load: of, workTypes, reloadFailure, obstacles = {}, failing = [] }, known = 0) {
+export function load({ load: of, workTypes, reloadFailure, obstacles = {}, failing = [] }, known = 0) {
   const reasons = [...new Set(Object.values(obstacles))];
   const running = Math.max(of.running, known);
-  const pauseEnd = network.pauses.get(peerId);
-  const isOnDuty = !pauseEnd && workTypes.length > 0;
+  const isOnDuty = workTypes.length > 0;
   const state = [
-    !isOnDuty && (pauseEnd ? `Paused until ${clock(pauseEnd)}` : reasons.length > 0 ? 'Unable to work' : 'Off duty'),
+    !isOnDuty && (reasons.length > 0 ? 'Unable to work' : 'Off duty'),
     running ? `${plural(running, 'job')} running` : isOnDuty && 'Idle',
   ];
   return [

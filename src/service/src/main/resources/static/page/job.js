@@ -336,7 +336,6 @@ function settings(job) {
     ['Delivery', job.delivery && words(job.delivery)],
     ['Callback', job.callbackStatus && callbackText(job)],
     ['Priority', job.priority && job.priority !== 'NORMAL' && words(job.priority)],
-    ['Chosen by', job.policy && words(job.policy)],
     ['Only at', job.workers?.length > 0 && job.workers.map(id => [machine(id), ' '])],
   ]);
 }

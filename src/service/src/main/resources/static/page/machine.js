@@ -103,7 +103,7 @@ function lastFailure({ type, lastJob, lastError }) {
     : null;
 }
 
-const SHOWN_ELSEWHERE = ['name', 'cpus', 'memory-mb', 'gpus', 'gpu-model', 'os', 'arch', 'code-version', 'reload-failure'];
+const SHOWN_ELSEWHERE = ['name', 'cpus', 'memory-mb', 'gpus', 'gpu-model', 'os', 'arch', 'code-version'];
 
 /** The attributes that the operator has added, which jobs can require; null if there are none. */
 function attributes(one) {

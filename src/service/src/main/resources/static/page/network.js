@@ -8,8 +8,6 @@ class Network extends EventTarget {
   machines = [];
   /** Offline members, most recently seen first. */
   off = [];
-  /** The end of each machine's pause, by peer id. */
-  pauses = new Map();
   types = [];
   isRead = false;
   #started = false;
@@ -35,7 +33,6 @@ class Network extends EventTarget {
       named.forEach(one => knownNames.set(one.peerId, one.name));
       sharedNames.clear();
       Map.groupBy(named, one => one.name).forEach((all, name) => all.some(one => one.peerId !== all[0].peerId) && sharedNames.add(name));
-      this.pauses = new Map(members.items.map(one => [one.peerId, one.pausedUntil]));
       this.machines = machines.items.sort(
         (one, other) =>
           other.self - one.self ||

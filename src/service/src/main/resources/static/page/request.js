@@ -33,8 +33,8 @@ export function requestBody(type, payload, options) {
 }
 
 /** Encodes the options as query parameters, for requests whose body is a batch or a file. A list becomes a repeated parameter. */
-export function optionsQuery({ labels, workers, readers, ...others }) {
-  const parameters = { ...others, label: Object.entries(labels || {}).map(label => label.join('=')), worker: workers, reader: readers };
+export function optionsQuery({ labels, workers, ...others }) {
+  const parameters = { ...others, label: Object.entries(labels || {}).map(label => label.join('=')), worker: workers };
   return new URLSearchParams(
     Object.entries(parameters).flatMap(([name, values]) =>
       [values]

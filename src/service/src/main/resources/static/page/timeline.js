@@ -29,7 +29,6 @@ const VERDICT_TEXT = {
 };
 
 const CHOICE_TEXT = {
-  PREFERRED: 'Chosen because the job prefers this machine.',
   ONLY_AVAILABLE: 'Chosen as the only eligible machine that was known to have a free slot at that time.',
   SOONEST: 'Chosen because it was expected to be done first, allowing for any soft requirements.',
   LEAST_LOADED: 'Chosen among equally fast machines because it was one of the least busy.',

@@ -19,7 +19,6 @@ import tools.jackson.databind.JsonNode;
 class JvmLibp2pServiceIT {
   private static final Duration LIMIT = Duration.ofMinutes(2);
   private static final String ON_LIBRARY = "--grapevine.network.stack=jvm-libp2p";
-  private static final String WORKERS = "--grapevine.jobs.allowed-workers=";
   private static final String SLOW = "{\"delay\":\"PT5S\"}";
 
   /** Longer than a Yamux window, so that flow control between the stacks is needed. */
@@ -34,12 +33,13 @@ class JvmLibp2pServiceIT {
         var first = new PackagedPeer(folder.resolve("first"));
         var second = new PackagedPeer(folder.resolve("second"))) {
       // Only the peer on the library dials, and each stack gives its jobs to the other one.
-      first.start(WORKERS + library.id());
-      second.start(WORKERS + library.id());
+      first.sendJobsTo(library);
+      second.sendJobsTo(library);
+      library.sendJobsTo(first, second);
+      first.start();
+      second.start();
       library.start(
-          ON_LIBRARY,
-          WORKERS + first.id() + "," + second.id(),
-          "--grapevine.network.bootstrap=" + first.address() + "," + second.address());
+          ON_LIBRARY, "--grapevine.network.bootstrap=" + first.address() + "," + second.address());
       for (PackagedPeer peer : List.of(first, second, library)) {
         peer.awaitReady();
       }
@@ -76,7 +76,7 @@ class JvmLibp2pServiceIT {
     try (var library = new PackagedPeer(folder)) {
       library.start(
           ON_LIBRARY,
-          "--grapevine.network.access.allowed-networks=10.0.0.0/8",
+          "--grapevine.network.access.denied-networks=10.0.0.0/8",
           "--grapevine.network.bootstrap=/ip4/127.0.0.1/tcp/4001");
 
       assertThatThrownBy(library::awaitReady)

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.MediaType;
@@ -26,6 +27,7 @@ final class PackagedPeer implements AutoCloseable {
   private final String id;
   private final TcpRelay relay = new TcpRelay(Duration.ZERO);
   private List<String> settings = List.of();
+  private List<String> workers = List.of();
   private @Nullable Process process;
   private RestClient api = RestClient.create();
 
@@ -43,6 +45,11 @@ final class PackagedPeer implements AutoCloseable {
   }
 
   /** Sets the arguments for this start and all later ones. */
+  /** Restricts all further jobs to these workers. */
+  void sendJobsTo(PackagedPeer... peers) {
+    workers = Stream.of(peers).map(peer -> "\"" + peer.id + "\"").toList();
+  }
+
   void start(String... arguments) throws IOException {
     settings = List.of(arguments);
     restart();
@@ -100,7 +107,9 @@ final class PackagedPeer implements AutoCloseable {
         api.post()
             .uri("/jobs")
             .contentType(MediaType.APPLICATION_JSON)
-            .body("{\"type\":\"echo\",\"timeout\":\"PT5M\",\"payload\":%s}".formatted(payload))
+            .body(
+                "{\"type\":\"echo\",\"timeout\":\"PT5M\",\"workers\":%s,\"payload\":%s}"
+                    .formatted(workers, payload))
             .retrieve()
             .requiredBody(JsonNode.class);
     return "/jobs/" + job.path("id").asString();

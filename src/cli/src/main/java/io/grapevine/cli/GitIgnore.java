@@ -21,7 +21,6 @@ final class GitIgnore {
       /grapevine-files
       /grapevine-spool*
       /failed-join
-      /paused-until
       """;
 
   private GitIgnore() {}

@@ -102,8 +102,6 @@ public final class GrapevineCommand {
             .addSubcommand(new AppointCommand(terminal, peer))
             .addSubcommand(new AllowCommand(terminal, peer))
             .addSubcommand(new RemoveCommand(terminal, peer))
-            .addSubcommand(new LeaveCommand(terminal, peer))
-            .addSubcommand(new PauseCommand(terminal, peer))
             .addSubcommand(new SchemaCommand(terminal))
             .addSubcommand(new OpenCommand(terminal, peer))
             .addSubcommand(new DoctorCommand(terminal, peer));

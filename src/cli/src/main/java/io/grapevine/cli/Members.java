@@ -78,10 +78,9 @@ record Members(List<JsonNode> items) {
   }
 
   private static List<String> row(JsonNode member) {
-    JsonNode pause = member.path("pausedUntil");
     return List.of(
         member.path("name").stringValueOpt().orElse("(new machine)"),
-        state(member) + (pause.isString() ? ", paused until " + Terminal.localTime(pause) : ""),
+        state(member),
         role(member),
         member.path("version").asString(""),
         member.path("peerId").asString(""));

@@ -105,7 +105,7 @@ class ClientCommandsTest {
   void refusalIsExplained(int status, String expected) {
     answer(status, Map.of("detail", "No."));
 
-    assertThat(user.run("leave")).isOne();
+    assertThat(user.run("members")).isOne();
     assertThat(user.err().strip()).matches(expected);
   }
 
@@ -186,19 +186,6 @@ class ClientCommandsTest {
     assertThat(run("members")).isZero();
 
     assertThat(user.out()).contains("worker for scan with children").containsOnlyOnce("children");
-  }
-
-  @ParameterizedTest
-  @CsvSource({
-    "1h30m, PUT /api/v1/pause?seconds=5400",
-    "7d, PUT /api/v1/pause?seconds=604800",
-    "--off, DELETE /api/v1/pause"
-  })
-  void pauseSendsItsLength(String argument, String call) {
-    answer(200, Map.of("until", "2030-01-01T00:00:00Z"));
-
-    assertThat(user.run("pause", argument)).isZero();
-    assertThat(calls).containsExactly(call);
   }
 
   @ParameterizedTest

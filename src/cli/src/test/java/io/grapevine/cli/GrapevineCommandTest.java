@@ -73,7 +73,7 @@ class GrapevineCommandTest {
     "--version, Grapevine",
     "help, doctor",
     "serve --help, --join",
-    "pause -h, --off",
+    "invite -h, --member",
     "generate-completion, --json"
   })
   void helpStartsNoPeer(String words, String expected) {
@@ -101,12 +101,7 @@ class GrapevineCommandTest {
         "work --type Zip -- gzip",
         "work --type zip gzip --best",
         "work --type zip --concurrency 0 -- gzip",
-        "remove",
-        "pause",
-        "pause 2",
-        "pause 0s",
-        "pause 8d",
-        "pause 2h --off"
+        "remove"
       })
   void wrongUsageExitsWithTwo(String words) {
     assertThat(user.run(words.split(" "))).isEqualTo(2);

@@ -1,14 +1,12 @@
 package io.grapevine.coordination;
 
 import io.grapevine.job.JobSpec;
-import io.grapevine.job.ReaderName;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The client that makes a call, and the access rule for jobs. A job or batch is accessible to its
- * submitter, to the readers listed in its options, and to the administrators of its peer. The rule
- * applies to cancelling, and to reading anything beyond the public outcome.
+ * submitter and to the administrators of its peer. The rule applies to all changes, and to reading
+ * anything beyond the public outcome.
  *
  * @param name the client's name, or null if it is anonymous or an administrator
  * @param isAdministrator whether the client is an administrator of this peer
@@ -25,17 +23,8 @@ public record Caller(@Nullable String name, boolean isAdministrator) {
     return new Caller(name, false);
   }
 
-  /** Whether the client may read, follow and cancel the job. */
+  /** Whether the client may read and change the job. */
   public boolean mayUse(JobSpec job) {
-    List<ReaderName> readers = job.options().readers();
-    return mayDirect(job)
-        || (name != null && readers != null && readers.contains(new ReaderName(name)));
-  }
-
-  /**
-   * Whether the client may also send input to the job. Only the submitter and administrators may.
-   */
-  public boolean mayDirect(JobSpec job) {
     return isAdministrator || job.client().equals(name);
   }
 }

@@ -8,10 +8,8 @@ import java.time.Duration;
 /**
  * Limits and defaults of a requester.
  *
- * @param maxTimeout the longest timeout that a client may request, which is also the default for
- *     stored jobs
  * @param maxAttempts the highest number of attempts that a client may request
- * @param policy the default policy for selecting a worker
+ * @param policy the policy for selecting a worker
  * @param dialTimeout the timeout for dialling a worker and receiving its response to an award
  * @param lease how long a worker may be silent before its job is reassigned
  * @param queue the limits on jobs in memory
@@ -21,7 +19,6 @@ import java.time.Duration;
  * @param drainLimit the maximum time to wait for running jobs during shutdown
  */
 public record CoordinationConfig(
-    Duration maxTimeout,
     int maxAttempts,
     SelectionPolicy policy,
     Duration dialTimeout,

@@ -9,7 +9,6 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.Quarantine;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.data.Blob;
-import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -104,16 +103,6 @@ public interface CoordinationService {
    * @throws InterruptedException if the caller is interrupted
    */
   Optional<Job> await(JobId id, Duration limit) throws InterruptedException;
-
-  /**
-   * Starts, changes or ends this machine's {@code MachinePause}, and blocks until the change is
-   * durable.
-   *
-   * @param length the length of the pause from now, at most {@code MachinePause.MAX_LENGTH}; zero
-   *     ends the pause
-   * @return the number of jobs that were running on this machine at the time of the call
-   */
-  int pause(Duration length) throws IOException;
 
   /**
    * Per-minute statistics for the last hour, oldest first. Minutes in which this process was not

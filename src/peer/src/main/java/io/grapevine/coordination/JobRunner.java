@@ -9,11 +9,9 @@ import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.WorkerEffect.StartRun;
-import java.io.IOException;
-import java.time.Duration;
 import java.util.Optional;
 
-/** Runs job handlers on this peer. Only {@code pause} and {@code close} block. */
+/** Runs job handlers on this peer. Only {@code close} blocks. */
 public interface JobRunner extends AutoCloseable {
   /**
    * Checks whether this worker can run a job with the given requirements. Never blocks.
@@ -47,23 +45,6 @@ public interface JobRunner extends AutoCloseable {
   default Optional<String> offDuty() {
     return Optional.empty();
   }
-
-  /**
-   * The remaining time of the owner's {@code MachinePause}, or zero if there is none. Never blocks.
-   */
-  default Duration pausedFor() {
-    return Duration.ZERO;
-  }
-
-  /**
-   * Starts, changes or ends the owner's {@code MachinePause}, and blocks until the change is on
-   * disk. During a pause the runner is {@linkplain #offDuty off duty}, and hands running jobs back
-   * to their requesters.
-   *
-   * @param length the length of the pause; zero ends the pause
-   * @param grace how long running jobs may continue before they are handed back
-   */
-  default void pause(Duration length, Duration grace) throws IOException {}
 
   /**
    * Starts the handler. The listener receives exactly one final call, {@code completed} or {@code

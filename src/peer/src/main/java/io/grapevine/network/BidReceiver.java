@@ -75,15 +75,13 @@ final class BidReceiver {
 
   /** Passes a message from an authenticated sender to the scheduler. */
   void receive(PeerId sender, BidMessage message) {
-    var allowed = context.config().allowedWorkers();
     switch (message) {
       case BidMessage.Placed(Bid bid) when !mayDo(sender, bid.offer()) ->
           refuse(sender, bid.offer());
       case BidMessage.Refused(Refusal refusal) when !mayDo(sender, refusal.offer()) ->
           refuse(sender, refusal.offer());
-      case BidMessage.Placed(Bid bid) when allowed.isEmpty() || allowed.contains(sender) ->
+      case BidMessage.Placed(Bid bid) ->
           context.events().schedulerEvent(new SchedulerEvent.BidReceived(bid));
-      case BidMessage.Placed _ -> context.observer().bidDropped();
       case BidMessage.Refused(Refusal refusal) ->
           context.events().schedulerEvent(new SchedulerEvent.RefusalReceived(refusal));
     }

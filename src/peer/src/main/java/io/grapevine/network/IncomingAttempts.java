@@ -102,13 +102,6 @@ final class IncomingAttempts {
     }
     Assignment assignment =
         new Assignment(award.credential().awardedBy(), award.attempt(), award.reservation());
-    if (!requester.equals(assignment.requester())
-        && !context.events().allows(requester, award.submitter())) {
-      channel.finish(
-          new WorkMessage.Decline(
-              DeclineReason.NOT_ALLOWED, "this requester is not allowed to take over work here"));
-      return;
-    }
     IncomingAttempt attempt = attach(channel, assignment, award);
     if (attempt == null) {
       channel.finish(

@@ -1,25 +1,19 @@
 package io.grapevine.work;
 
+import io.grapevine.job.message.Announcement;
 import io.grapevine.job.selection.Attributes;
-import io.grapevine.job.selection.Readiness;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the version of the user code that a worker runs. The operator can set it with the {@value
- * #VERSION} attribute. Otherwise, the component that loads the code may report it here, as {@code
- * grapevine work} does for Python. Thread-safe.
+ * Tracks the version of the user code that a worker runs. The owner can set it with the attribute
+ * {@value Attributes#CODE_VERSION}. Otherwise, the component that loads the code may report it
+ * here, as {@code grapevine work} does for Python. Thread-safe.
+ *
+ * <p>A reported version is shown and recorded, but it is not an attribute that jobs can require,
+ * because a reload can change it between a bid and the start of the job.
  */
 public final class RunningCode {
-  /** The name of the attribute that holds the code version. */
-  public static final String VERSION = Attributes.CODE_VERSION;
-
-  /** The name of the attribute that holds the error if the last reload failed. */
-  public static final String RELOAD_FAILURE = "reload-failure";
-
-  private static volatile Map<String, String> reported = Map.of();
+  private static volatile Announcement.Code reported = Announcement.Code.NONE;
 
   private RunningCode() {}
 
@@ -28,9 +22,8 @@ public final class RunningCode {
    */
   public static void report(String version, @Nullable String reloadFailure) {
     reported =
-        reloadFailure == null
-            ? Map.of(VERSION, printable(version))
-            : Map.of(VERSION, printable(version), RELOAD_FAILURE, printable(reloadFailure));
+        new Announcement.Code(
+            printable(version), reloadFailure == null ? null : printable(reloadFailure));
   }
 
   private static String printable(String text) {
@@ -38,32 +31,11 @@ public final class RunningCode {
         .replaceAll("[^ -~]", "?");
   }
 
-  /** Returns the code version from the given attributes, or else the reported version, if any. */
-  public static Optional<String> version(Attributes own) {
-    return own.find(VERSION).or(() -> Optional.ofNullable(reported.get(VERSION)));
-  }
-
-  /**
-   * Adds the reported values to a worker's attributes, unless that would exceed the attribute
-   * limit.
-   */
-  public static Attributes addTo(Attributes own) {
-    Map<String, String> all = new HashMap<>(reported);
-    all.putAll(own.values());
-    return all.size() > Attributes.MAX_COUNT ? own : Attributes.of(all);
-  }
-
-  /** Adds the code version to a bid's attributes, unless that would exceed the attribute limit. */
-  public static Readiness addTo(Readiness ready, Attributes own) {
-    Map<String, String> all = new HashMap<>(ready.attributes().values());
-    version(own).ifPresent(it -> all.putIfAbsent(VERSION, it));
-    return all.size() + own.values().size() > Attributes.MAX_COUNT
-        ? ready
-        : new Readiness(
-            ready.obstacle(),
-            ready.isFault(),
-            Attributes.of(all),
-            ready.slots(),
-            ready.slotGroup());
+  /** Returns the reported state. A version among the worker's own attributes takes precedence. */
+  public static Announcement.Code of(Attributes own) {
+    Announcement.Code code = reported;
+    return own.find(Attributes.CODE_VERSION)
+        .map(it -> new Announcement.Code(it, code.reloadFailure()))
+        .orElse(code);
   }
 }

@@ -11,12 +11,10 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobOptionsBuilder;
 import io.grapevine.job.Priority;
-import io.grapevine.job.ReaderName;
 import io.grapevine.job.data.Digest;
 import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
-import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.time.Instant;
@@ -54,12 +52,9 @@ class FingerprintTest {
             .requirements(
                 new Requirements(
                     List.of(new Requirement("gpu", Comparison.EQUALS, "yes")), List.of()))
-            .policy(SelectionPolicy.FAIR)
             .priority(Priority.HIGH)
             .attemptTimeout(minute)
             .workers(Set.of(JobSamples.peer(5), JobSamples.peer(6)))
-            .preferredWorker(JobSamples.peer(5))
-            .readers(List.of(new ReaderName("bob")))
             .callback("https://example.com/")
             .runAt(Instant.EPOCH)
             .delay(minute)
@@ -71,7 +66,7 @@ class FingerprintTest {
             .payloadFrom(JobId.at(7, 8, 9));
 
     assertThat(of(all).hex())
-        .isEqualTo("5c886a748340bbb013a8b3cbbc68d656965eaf5b0498a263d0f12649f5bfb269");
+        .isEqualTo("d9d69c29e30aeb2a2c58172d978daabfbe57d5350aff5033eaa393217f7fdb34");
   }
 
   @Test

@@ -10,7 +10,6 @@ import io.grapevine.job.Priority;
 import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
-import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.testing.CoordinationSamples;
 import io.grapevine.testing.JobSamples;
 import java.time.Duration;
@@ -54,7 +53,6 @@ class JobRequestTest {
             JobOptions.builder().delivery(Delivery.AT_MOST_ONCE),
             JobOptions.builder().requirements(new Requirements(NEAR, List.of())),
             JobOptions.builder().requirements(new Requirements(List.of(), NEAR)),
-            JobOptions.builder().policy(SelectionPolicy.FAIR),
             JobOptions.builder().priority(Priority.HIGH),
             JobOptions.builder().attemptTimeout(Duration.ofSeconds(1)),
             JobOptions.builder().workers(Set.of(JobSamples.peer(1))));

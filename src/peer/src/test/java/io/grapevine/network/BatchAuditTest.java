@@ -12,7 +12,6 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Priority;
-import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.jobs.JobStores;
@@ -231,11 +230,7 @@ class BatchAuditTest {
             100,
             Delivery.AT_LEAST_ONCE,
             Duration.ofMinutes(1),
-            JobOptions.builder()
-                .policy(SelectionPolicy.SOONEST)
-                .priority(Priority.HIGH)
-                .workers(Set.of(only))
-                .build(),
+            JobOptions.builder().priority(Priority.HIGH).workers(Set.of(only)).build(),
             n -> "{\"n\":" + n + "}");
     assertThat(client.finished(batch).status()).isEqualTo(JobStatus.SUCCEEDED);
     assertThat(runs.get(1)).hasSize(100);

@@ -13,32 +13,22 @@ import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.testing.PeerSettings;
 import io.grapevine.testing.Randomised;
 import java.io.IOException;
-import java.util.Set;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class BidReceiverTest {
   private static final RandomValues VALUES = new RandomValues(Randomised.ofSeed(21));
-  private static final PeerId FRIEND = VALUES.peer();
-  private static final PeerId STRANGER = VALUES.peer();
+  private static final PeerId WORKER = VALUES.peer();
 
   private final RecordedEvents events = new RecordedEvents();
-  private final AtomicInteger dropped = new AtomicInteger();
   private final PeerNetwork network = Networks.OWN.start();
   private final BidReceiver receiver =
       new BidReceiver(
           new NetworkContext(
               network,
-              new NetworkConfig(
-                  PeerSettings.folder(), Set.of(FRIEND), Networks.NO_RESTRICTIONS, true),
+              new NetworkConfig(PeerSettings.folder(), Networks.NO_RESTRICTIONS, true),
               events,
-              new NetworkObserver() {
-                @Override
-                public void bidDropped() {
-                  dropped.incrementAndGet();
-                }
-              },
+              new NetworkObserver() {},
               JobTracing.NONE));
 
   BidReceiverTest() throws IOException {}
@@ -49,18 +39,16 @@ class BidReceiverTest {
   }
 
   @Test
-  void bidIsAcceptedFromAnAllowedWorkerOnly() {
-    Bid friendly = VALUES.bid(FRIEND);
-    receiver.receive(FRIEND, new BidMessage.Placed(friendly));
-    receiver.receive(STRANGER, new BidMessage.Placed(VALUES.bid(STRANGER)));
-    assertThat(events.schedulerEvents).containsExactly(new SchedulerEvent.BidReceived(friendly));
-    assertThat(dropped).hasValue(1);
+  void bidReachesTheScheduler() {
+    Bid bid = VALUES.bid(WORKER);
+    receiver.receive(WORKER, new BidMessage.Placed(bid));
+    assertThat(events.schedulerEvents).containsExactly(new SchedulerEvent.BidReceived(bid));
   }
 
   @Test
-  void refusalIsAcceptedFromEachPeer() {
-    Refusal refusal = new Refusal(1, STRANGER, RefusalReason.BUSY, "");
-    receiver.receive(STRANGER, new BidMessage.Refused(refusal));
+  void refusalReachesTheScheduler() {
+    Refusal refusal = new Refusal(1, WORKER, RefusalReason.BUSY, "");
+    receiver.receive(WORKER, new BidMessage.Refused(refusal));
     assertThat(events.schedulerEvents).containsExactly(new SchedulerEvent.RefusalReceived(refusal));
   }
 }

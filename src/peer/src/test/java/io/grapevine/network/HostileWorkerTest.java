@@ -87,7 +87,7 @@ class HostileWorkerTest {
     context =
         new NetworkContext(
             new PeerNetwork(victim.host(), new DirectGossip(), Optional.empty()),
-            new NetworkConfig(PeerSettings.folder(), Set.of(), permissions, true),
+            new NetworkConfig(PeerSettings.folder(), permissions, true),
             events,
             NetworkObserver.NONE,
             JobTracing.NONE);

@@ -15,7 +15,6 @@ import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /** Starts networks, each on a port of its own on loopback, for the contract to be tried on. */
 @FunctionalInterface
@@ -35,7 +34,7 @@ public interface Networks {
   }
 
   static NetworkConfig config(FileFolder folder) {
-    return new NetworkConfig(folder, Set.of(), NO_RESTRICTIONS, true);
+    return new NetworkConfig(folder, NO_RESTRICTIONS, true);
   }
 
   /** On the own stack, for a peer that may come back. */

@@ -14,7 +14,6 @@ import io.grapevine.worker.WorkerEvent;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /** Keeps the events that the network reports. */
 final class RecordedEvents implements NetworkEvents {
@@ -62,11 +61,6 @@ final class RecordedEvents implements NetworkEvents {
 
   @Override
   public boolean awaits(AttemptId attempt, PeerId worker) {
-    return true;
-  }
-
-  @Override
-  public boolean allows(PeerId requester, @Nullable String submitter) {
     return true;
   }
 

@@ -20,7 +20,6 @@ import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
 import io.grapevine.job.message.DeclineReason;
 import io.grapevine.libp2p.identity.KeyPair;
-import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.storage.JobStoreConfig;
 import io.grapevine.storage.jobs.JobStores;
@@ -36,7 +35,6 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -61,12 +59,11 @@ class SuccessorTest {
 
   private final KeyPair firstKey = KeyPair.generate(new SecureRandom());
   private final KeyPair successorKey = KeyPair.generate(new SecureRandom());
-  private final RawPeer allowed = new RawPeer();
-  private final RawPeer excluded = new RawPeer();
-  private final List<AutoCloseable> open = new ArrayList<>(List.of(allowed, excluded));
+  private final RawPeer other = new RawPeer();
+  private final List<AutoCloseable> open = new ArrayList<>(List.of(other));
   private final AtomicInteger starts = new AtomicInteger();
   private final CountDownLatch gate = new CountDownLatch(1);
-  private final TestPeer worker = worker(firstKey.peerId(), successorKey.peerId(), allowed.id());
+  private final TestPeer worker = worker();
   private volatile boolean workFails;
   @TempDir private Path directory;
 
@@ -145,19 +142,7 @@ class SuccessorTest {
     JobEvent.Awarded award = awardOf(first, id);
     AwardToken wrong = new AwardToken(award.token().high(), award.token().low() ^ 1);
 
-    assertDeclined(presentAndCancel(allowed, award, wrong, 99), DeclineReason.NO_BID);
-
-    gate.countDown();
-    assertSucceededOnce(first, id);
-  }
-
-  @Test
-  void excludedRequesterNeitherAttachesToAnAttemptNorCancelsItDespiteTheToken() throws Exception {
-    Requester first = requester(firstKey);
-    JobId id = running(first);
-    JobEvent.Awarded award = awardOf(first, id);
-
-    assertDeclined(presentAndCancel(excluded, award, award.token(), 99), DeclineReason.NOT_ALLOWED);
+    assertDeclined(presentAndCancel(other, award, wrong, 99), DeclineReason.NO_BID);
 
     gate.countDown();
     assertSucceededOnce(first, id);
@@ -169,7 +154,7 @@ class SuccessorTest {
     JobId id = running(first);
     JobEvent.Awarded award = awardOf(first, id);
 
-    assertDeclined(presentAndCancel(allowed, award, award.token(), 0), DeclineReason.NO_BID);
+    assertDeclined(presentAndCancel(other, award, award.token(), 0), DeclineReason.NO_BID);
 
     gate.countDown();
     assertSucceededOnce(first, id);
@@ -184,8 +169,7 @@ class SuccessorTest {
       award = awardIn(store.history(id));
     }
 
-    assertDeclined(
-        presentAndCancel(allowed, award, new AwardToken(0, 0), 99), DeclineReason.NO_BID);
+    assertDeclined(presentAndCancel(other, award, new AwardToken(0, 0), 99), DeclineReason.NO_BID);
 
     assertSucceededOnce(requester(successorKey), id);
   }
@@ -276,9 +260,9 @@ class SuccessorTest {
     return JobStores.open(database, identity.peerId(), SHORT_LEASE, InstantSource.system());
   }
 
-  private TestPeer worker(PeerId... requesters) throws IOException {
+  private TestPeer worker() throws IOException {
     ScriptedRunner runner = new ScriptedRunner(this::work);
-    var config = Settings.worker(runner.concurrency()).requesters(Set.of(requesters)).config();
+    var config = Settings.worker(runner.concurrency()).config();
     return TestPeer.of(Networks.OWN, setup -> setup.worker(config, runner));
   }
 

@@ -104,7 +104,7 @@ public final class TestPeer implements AutoCloseable {
     ScriptedRunner runner = new ScriptedRunner(payload -> payload);
     return new TestPeer(
         Networks.OWN,
-        new NetworkConfig(PeerSettings.folder(), Set.of(), Networks.NO_RESTRICTIONS, false),
+        new NetworkConfig(PeerSettings.folder(), Networks.NO_RESTRICTIONS, false),
         setup -> setup.worker(Settings.worker(runner.concurrency()).config(), runner));
   }
 
@@ -127,7 +127,6 @@ public final class TestPeer implements AutoCloseable {
   private static CoordinationConfig config(Duration lease, Duration drainLimit) {
     CoordinationConfig bounds = PeerSettings.coordination();
     return new CoordinationConfig(
-        bounds.maxTimeout(),
         bounds.maxAttempts(),
         bounds.policy(),
         bounds.dialTimeout(),

@@ -239,7 +239,10 @@ final class SimulatedPeer {
     }
     if ((event instanceof WorkerEvent.AwardReceived || event instanceof WorkerEvent.RunFailed)
         && isUnable(Detection.AT_AWARD)) {
-      tellWorker(new WorkerEvent.BidsWithdrawn(workerConfig.concurrency().keySet()));
+      workerConfig
+          .concurrency()
+          .keySet()
+          .forEach(type -> tellWorker(new WorkerEvent.BidsWithdrawn(type)));
     }
     log(() -> "worker " + event);
     List<WorkerEffect> effects = worker.handle(event, clock());

@@ -17,7 +17,6 @@ import io.grapevine.job.selection.Load;
 import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.job.selection.SelectionPolicy;
-import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.ReconnectPolicy;
 import io.grapevine.scheduler.SchedulerConfig;
 import io.grapevine.scheduler.SchedulerEvent;
@@ -452,11 +451,8 @@ final class Simulation {
   }
 
   private WorkerConfig anyWorker() {
-    Set<PeerId> allowed =
-        random.nextInt(8) == 0 ? Set.of(JobSamples.peer(1 + random.nextInt(4))) : Set.of();
     return Settings.worker(types(1 + random.nextInt(4)))
         .reservation(world.between(300, 4_000))
-        .requesters(allowed)
         .maxPayloadSize(random.nextInt(8) == 0 ? 1 : maxBytes)
         .resultRetention(world.between(500, 10_000))
         .maxResults(1 + random.nextInt(5))
@@ -478,7 +474,7 @@ final class Simulation {
     boolean small = random.nextInt(4) == 0;
     return new SchedulerConfig(
         JobSamples.peer(number),
-        SelectionPolicy.SOONEST,
+        random.nextInt(4) == 0 ? SelectionPolicy.FAIR : SelectionPolicy.SOONEST,
         world.between(100, 2_000),
         world.between(300, 3_000),
         random.nextBoolean() ? ReconnectPolicy.defaults() : anyReattachment(),
@@ -569,10 +565,8 @@ final class Simulation {
             world.between(500, LONGEST_TIMEOUT.toMillis() - 100),
             1 + random.nextInt(4),
             random.nextInt(3) == 0 ? Delivery.AT_MOST_ONCE : Delivery.AT_LEAST_ONCE);
-    SelectionPolicy[] policies = SelectionPolicy.values();
     JobOptions options =
         JobOptions.builder()
-            .policy(random.nextBoolean() ? null : policies[random.nextInt(policies.length)])
             .attemptTimeout(random.nextInt(4) == 0 ? world.between(200, 3_000) : null)
             .workers(
                 random.nextInt(8) == 0 ? Set.of(JobSamples.peer(1), JobSamples.peer(2)) : Set.of())

@@ -402,11 +402,6 @@ public final class FakeCoordinationService
   }
 
   @Override
-  public synchronized List<JobId> open() {
-    return jobs.values().stream().filter(job -> !job.status().isFinal()).map(Job::id).toList();
-  }
-
-  @Override
   public List<WorkTypeDescription> all() {
     return List.of(
         new WorkTypeDescription(
@@ -470,11 +465,6 @@ public final class FakeCoordinationService
       key[35] = (byte) number;
       return PeerId.ofPublicKey(key);
     }
-  }
-
-  @Override
-  public int pause(Duration length) {
-    return 0;
   }
 
   @Override

@@ -19,7 +19,6 @@ public final class PeerSettings {
 
   public static CoordinationConfig coordination() {
     return new CoordinationConfig(
-        Duration.ofHours(1),
         10,
         SelectionPolicy.SOONEST,
         Duration.ofSeconds(3),

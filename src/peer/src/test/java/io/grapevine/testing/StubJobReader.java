@@ -66,11 +66,6 @@ public interface StubJobReader extends JobReader {
   }
 
   @Override
-  default List<JobId> open() {
-    return List.of();
-  }
-
-  @Override
   default long bytesStoredBy(String client) {
     return 0;
   }

@@ -1,7 +1,6 @@
 package io.grapevine.job;
 
 import io.grapevine.job.selection.Requirements;
-import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.libp2p.peer.PeerId;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
@@ -26,13 +25,9 @@ import org.jspecify.annotations.Nullable;
  * @param maxAttempts the maximum number of attempts; null in a request to use the requester's
  *     default
  * @param delivery whether a started attempt may be followed by another
- * @param policy how to choose the worker; null to use the requester's policy
  * @param priority the job's priority among the jobs of its requester
  * @param attemptTimeout the timeout for a single attempt; null if only the job's timeout applies
  * @param workers the only workers that may run the job, sorted by id; empty to allow any worker
- * @param preferredWorker the worker that gets the job if it has a free slot, even if others would
- *     be faster
- * @param readers the clients that may access the job in addition to its submitter; null for none
  * @param callback the URL that is notified when the job ends; null for none
  * @param runAt the earliest time at which the job may start, or null for now
  * @param delay the time until the job may start, counted from the submission. The requester sets
@@ -56,12 +51,9 @@ public record JobOptions(
     @Nullable Integer maxAttempts,
     Delivery delivery,
     Requirements requirements,
-    @Nullable SelectionPolicy policy,
     Priority priority,
     @Nullable Duration attemptTimeout,
     Set<PeerId> workers,
-    @Nullable PeerId preferredWorker,
-    @Nullable List<ReaderName> readers,
     @Nullable String callback,
     @Nullable Instant runAt,
     @Nullable Duration delay,
@@ -73,6 +65,9 @@ public record JobOptions(
     @Nullable JobId payloadFrom,
     @Nullable TraceParent trace,
     @Nullable JobId retryOf) {
+  /** The longest timeout that a client may request, which is also the default timeout of a job. */
+  public static final Duration MAX_TIMEOUT = Duration.ofDays(365);
+
   /** The maximum number of jobs in {@code after} and {@code afterAny} together. */
   public static final int MAX_PREDECESSORS = 100;
 
@@ -100,7 +95,6 @@ public record JobOptions(
     }
     labels = labels.isEmpty() ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(labels));
     workers = workers.isEmpty() ? Set.of() : Collections.unmodifiableSet(new TreeSet<>(workers));
-    readers = readers == null || readers.isEmpty() ? null : readers.stream().distinct().toList();
     after = after == null || after.isEmpty() ? null : after.stream().distinct().toList();
     afterAny =
         afterAny == null || afterAny.isEmpty() ? null : afterAny.stream().distinct().toList();

@@ -11,7 +11,10 @@ public final class ListTypes {
   /** The items of a batch, one JSON payload per line. */
   public static final String ITEMS = "application/x-ndjson";
 
-  /** Like {@link #ITEMS}, but the first line holds the {@link CommonMembers} of all items. */
+  /**
+   * A form of batch that earlier builds stored, whose first line holds members that all items
+   * share. Such a batch can still be read, but it can neither run nor be retried.
+   */
   public static final String COMMON_ITEMS = ITEMS + ";header=common";
 
   private ListTypes() {}

@@ -51,7 +51,6 @@ public final class OptionRules {
           rule(JobOptions::maxAttempts, JobOptionsBuilder::maxAttempts, CHANGEABLE, LIST, BATCH),
           rule(JobOptions::delivery, JobOptionsBuilder::delivery, KEPT, LIST, BATCH),
           rule(JobOptions::requirements, JobOptionsBuilder::requirements, KEPT, LIST, BATCH),
-          rule(JobOptions::policy, JobOptionsBuilder::policy, KEPT, BATCH),
           rule(JobOptions::priority, JobOptionsBuilder::priority, KEPT, PARENT, BATCH),
           rule(
               JobOptions::attemptTimeout,
@@ -60,8 +59,6 @@ public final class OptionRules {
               LIST,
               BATCH),
           rule(JobOptions::workers, JobOptionsBuilder::workers, KEPT, PARENT, BATCH),
-          rule(JobOptions::preferredWorker, JobOptionsBuilder::preferredWorker, KEPT, BATCH),
-          rule(JobOptions::readers, JobOptionsBuilder::readers, KEPT, PARENT, BATCH),
           rule(JobOptions::callback, JobOptionsBuilder::callback, KEPT),
           rule(JobOptions::runAt, JobOptionsBuilder::runAt, KEPT),
           rule(JobOptions::delay, JobOptionsBuilder::delay, DROPPED, LIST),

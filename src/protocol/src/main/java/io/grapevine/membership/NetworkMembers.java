@@ -83,11 +83,4 @@ public interface NetworkMembers {
    *     senior administrator
    */
   void remove(PeerId peer) throws MembershipException;
-
-  /**
-   * Asks a connected administrator to remove this peer, and waits for the removal.
-   *
-   * @throws MembershipException if this peer is still a member
-   */
-  void leave() throws MembershipException;
 }

@@ -545,7 +545,6 @@ final class Dispatcher {
     long largest =
         registry(Kind.of(lane.spec()))
             .present(lane.spec(), now)
-            .filter(worker -> worker.isAllowed(lane.spec()))
             .mapToLong(KnownWorker::maxPayloadSize)
             .max()
             .orElse(Long.MAX_VALUE);

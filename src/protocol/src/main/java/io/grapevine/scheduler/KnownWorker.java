@@ -18,19 +18,16 @@ import io.grapevine.job.selection.ScoredBid;
 import io.grapevine.job.selection.ScoredBid.Standing;
 import io.grapevine.job.selection.SlotOrigin;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.limits.BoundedMap;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -79,8 +76,6 @@ final class KnownWorker {
   /** The fraction of a run time by which a result may be late and still count as on time. */
   private static final double LATENESS_TOLERANCE = 0.25;
 
-  private static final int MAX_REFUSED_CLIENTS = 1_000;
-
   private final PeerId id;
   private final Reliability reliability;
   private final Deque<FreeSlot> slots = new ArrayDeque<>();
@@ -97,10 +92,6 @@ final class KnownWorker {
 
   private final Speed speed = new Speed();
   private final Credit credit = new Credit();
-
-  /** The clients whose jobs the worker has declined as not allowed. */
-  private final Set<String> refusedClients =
-      Collections.newSetFromMap(new BoundedMap<>(MAX_REFUSED_CLIENTS));
 
   /** The number of slots that the worker would grant on request, including those in use. */
   private int obtainable;
@@ -180,7 +171,6 @@ final class KnownWorker {
     }
     heardAt = Instant.MIN;
     forgetSlots();
-    refusedClients.clear(); // It may come back with other settings.
   }
 
   /**
@@ -191,16 +181,9 @@ final class KnownWorker {
     attributes = Attributes.NONE;
   }
 
-  /** Records that the worker does not accept jobs from this job's client. */
-  void refusedClientOf(JobSpec job) {
-    refusedClients.add(job.client());
-  }
-
-  /**
-   * Whether the job's options allow this worker, and the worker has not refused the job's client.
-   */
+  /** Whether the job's option {@code workers} allows this worker. */
   boolean isAllowed(JobSpec job) {
-    return job.options().accepts(id) && !refusedClients.contains(job.client());
+    return job.options().accepts(id);
   }
 
   /** Replaces the free slots with those of a new bid. */
@@ -257,7 +240,7 @@ final class KnownWorker {
     return maxPayloadSize;
   }
 
-  /** Whether the worker accepts the job's client and payload size. */
+  /** Whether the job allows this worker, and the worker accepts the size of its payload. */
   boolean accepts(JobSpec job) {
     return isAllowed(job) && job.payload().size() <= maxPayloadSize;
   }

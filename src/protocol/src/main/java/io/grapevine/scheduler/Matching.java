@@ -15,7 +15,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.ToDoubleFunction;
 
@@ -30,8 +29,7 @@ import java.util.function.ToDoubleFunction;
  *   <li>The slot with the soonest expected result wins. Estimates within 25 % count as equal, and
  *       then the least used worker wins, as masa-oracle issue 507 requires. Missing a soft
  *       requirement is penalized like a longer run time. With the policy {@link
- *       SelectionPolicy#FAIR}, the worker that has done the least work wins instead. A job's
- *       preferred worker wins whenever it has spare capacity.
+ *       SelectionPolicy#FAIR}, the worker that has done the least work wins instead.
  *   <li>If a better worker has spare capacity but no reserved slot, or responses to an offer are
  *       outstanding, the job may wait for them for up to 250 ms, as in delay scheduling (Zaharia
  *       and others, 2010).
@@ -87,7 +85,7 @@ final class Matching {
    */
   private static final int LOAD_STEPS = 8;
 
-  private final SelectionPolicy defaultPolicy;
+  private final SelectionPolicy policy;
   private final ToDoubleFunction<PeerId> workDone;
   private Instant recheckAt = Instant.MAX;
 
@@ -109,8 +107,8 @@ final class Matching {
    *
    * @param workDone the seconds of work that each worker has done for any requester
    */
-  Matching(SelectionPolicy defaultPolicy, ToDoubleFunction<PeerId> workDone) {
-    this.defaultPolicy = defaultPolicy;
+  Matching(SelectionPolicy policy, ToDoubleFunction<PeerId> workDone) {
+    this.policy = policy;
     this.workDone = workDone;
   }
 
@@ -144,7 +142,6 @@ final class Matching {
     if (open.isEmpty()) {
       return Optional.empty();
     }
-    PeerId preferred = job.spec().options().preferredWorker();
     Ranked ranked = best(job.spec(), open);
     Option best = ranked.option;
     if (!best.isFree) {
@@ -156,17 +153,12 @@ final class Matching {
       return choose(job, registry, waiting, askedAt, now);
     }
     boolean isTried = job.hasTried(best.worker.id());
-    if (!isTried && Objects.equals(preferred, best.worker.id())) {
-      return Optional.of(new Choice(best.worker, ranked.reason));
-    }
     boolean isWorthAnswers =
-        preferred != null
-            || best.worker.running() > 0
+        best.worker.running() > 0
             || isTried
             || best.seconds >= LONG_SECONDS
             || best.cost > best.seconds;
-    Instant answersBy =
-        askedAt.plus(preferred != null || isTried ? MAX_WAIT : part(best.seconds, WAIT_DIVISOR));
+    Instant answersBy = askedAt.plus(isTried ? MAX_WAIT : part(best.seconds, WAIT_DIVISOR));
     if (isWorthAnswers && now.isBefore(answersBy)) {
       return waitUntil(answersBy);
     }
@@ -174,7 +166,7 @@ final class Matching {
     // resemble the known ones.
     double reach = Math.max(1, (double) registry.offers().inReach(now) / options.size());
     if (!isTried
-        && policy(job.spec()) == SelectionPolicy.SOONEST
+        && policy == SelectionPolicy.SOONEST
         && reach * jobsDoneSooner(best, options, now) >= waiting) {
       return waitUntil(now.plus(part(best.seconds, RECHECKS_PER_RUN)));
     }
@@ -191,7 +183,7 @@ final class Matching {
    */
   Optional<Choice> chooseHolder(WaitingJob job, WorkerRegistry registry, int waiting, Instant now) {
     JobSpec spec = job.spec();
-    if (policy(spec) != SelectionPolicy.SOONEST
+    if (policy != SelectionPolicy.SOONEST
         || registry.workers().stream().allMatch(worker -> worker.holds(spec) == 0)) {
       return Optional.empty();
     }
@@ -251,10 +243,6 @@ final class Matching {
     return max(MIN_WAIT, min(Duration.ofNanos((long) (seconds * 1e9 / parts)), MAX_WAIT));
   }
 
-  private SelectionPolicy policy(JobSpec job) {
-    return Objects.requireNonNullElse(job.options().policy(), defaultPolicy);
-  }
-
   /** Returns the workers that are eligible for the job now, whether they are free or busy. */
   List<KnownWorker> eligible(WaitingJob job, WorkerRegistry registry, Instant now) {
     List<KnownWorker> workers = new ArrayList<>(registry.workers());
@@ -289,11 +277,6 @@ final class Matching {
   }
 
   private Ranked best(JobSpec job, List<Option> open) {
-    for (Option one : open) {
-      if (Objects.equals(one.worker.id(), job.options().preferredWorker())) {
-        return new Ranked(one, ChoiceReason.PREFERRED);
-      }
-    }
     if (open.size() == 1) {
       return new Ranked(open.getFirst(), ChoiceReason.ONLY_AVAILABLE);
     }
@@ -304,7 +287,7 @@ final class Matching {
             .thenComparing(one -> one.worker.hasRun())
             .thenComparingLong(one -> Math.round(one.worker.cpu() * LOAD_STEPS))
             .thenComparingLong(one -> Sample.hash(salt, one.worker.id()));
-    return switch (policy(job)) {
+    return switch (policy) {
       case FAIR ->
           new Ranked(
               Collections.min(

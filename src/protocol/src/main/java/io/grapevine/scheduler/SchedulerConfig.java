@@ -9,7 +9,7 @@ import java.time.Duration;
  * Identity and limits of a scheduler.
  *
  * @param self the requester
- * @param policy how to choose a worker for a job without a policy
+ * @param policy how to choose among the workers that bid
  * @param dialTimeout the timeout for dialling a worker and its answer to the award
  * @param lease the minimum time for which a worker may be silent before it is considered lost
  * @param reconnect how long to redial a worker that may still have a job

@@ -9,7 +9,6 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
-import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.message.Offer;
@@ -91,12 +90,9 @@ public sealed interface SchedulerEffect {
 
     /** Whether {@link Matching} would have made the same choice for this job as for the sample. */
     private boolean suits(Grant grant, JobSpec job) {
-      JobOptions own = job.options();
       return job.payload().size() <= grant.maxPayloadSize()
           && (!grant.held() || JobAttempts.mayBeHeld(job))
-          && own.policy() == sample.options().policy()
-          && own.requirements().equals(sample.options().requirements())
-          && Objects.equals(own.preferredWorker(), sample.options().preferredWorker());
+          && job.options().requirements().equals(sample.options().requirements());
     }
   }
 

@@ -68,7 +68,7 @@ record WaitReasons(Dispatcher dispatcher, JobQueue queue) {
 
   /**
    * Returns the reasons why workers cannot run a job. A worker that has bid also counts as refusing
-   * if it does not accept the job's payload size or client.
+   * if it does not accept the job's payload size.
    */
   List<Refusal> refusals(JobSpec job, Instant now) {
     return Stream.concat(
@@ -83,13 +83,6 @@ record WaitReasons(Dispatcher dispatcher, JobQueue queue) {
   }
 
   private static Refusal refusal(JobSpec job, KnownWorker worker) {
-    if (!worker.isAllowed(job)) {
-      return new Refusal(
-          0,
-          worker.id(),
-          RefusalReason.NOT_ALLOWED,
-          "this client is not allowed to send work here");
-    }
     String detail =
         "the payload has %s bytes, but the worker's free disk space or grapevine.worker.max-payload-size allows %s"
             .formatted(job.payload().size(), worker.maxPayloadSize());
@@ -138,9 +131,7 @@ record WaitReasons(Dispatcher dispatcher, JobQueue queue) {
       cause = Cause.SLOT;
     } else if (able.isEmpty()) {
       cause =
-          registry(job).present(job, now).anyMatch(one -> one.isAllowed(job))
-              ? Cause.TOO_LARGE
-              : Cause.NO_WORKER;
+          registry(job).present(job, now).findAny().isPresent() ? Cause.TOO_LARGE : Cause.NO_WORKER;
     } else if (trusted.size() < allowed.size()
         && free.isEmpty()
         && busy.stream().noneMatch(one -> isAtWork(one, now))) {

@@ -320,11 +320,6 @@ final class Bidder {
 
   /** Returns the reason to refuse the offer regardless of the current load, if there is one. */
   private Optional<Refusal> refusalOf(Offer offer, Readiness readiness) {
-    if (!config.allowsRequester(offer.requester())) {
-      return Optional.of(
-          refusal(
-              offer, RefusalReason.NOT_ALLOWED, "this requester is not allowed to send work here"));
-    }
     if (context.isDraining) {
       return Optional.of(
           refusal(offer, RefusalReason.SHUTTING_DOWN, "this worker is shutting down"));
@@ -714,13 +709,13 @@ final class Bidder {
   /** Frees all reserved slots, because the worker accepts no more awards. */
   void drain() {
     context.isDraining = true;
-    withdraw(config.concurrency().keySet());
+    config.concurrency().keySet().forEach(this::withdraw);
   }
 
-  /** Frees the reserved slots of these types. A requester must send a new offer to get more. */
-  void withdraw(Set<WorkType> types) {
+  /** Frees the reserved slots of this type. A requester must send a new offer to get more. */
+  void withdraw(WorkType type) {
     for (Demand demand : demands.values()) {
-      if (types.contains(demand.type())) {
+      if (demand.type().equals(type)) {
         demand.isRefused = true;
         release(demand);
       }

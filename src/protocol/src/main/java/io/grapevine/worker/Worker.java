@@ -188,7 +188,7 @@ public final class Worker {
       case WorkerEvent.ResultNotStored it -> results.notStored(it.assignment());
       case WorkerEvent.ResultLoaded it -> results.loaded(it.assignment(), it.result());
       case WorkerEvent.ResultUnreadable it -> results.unreadable(it.assignment());
-      case WorkerEvent.BidsWithdrawn(var types) -> bidder.withdraw(types);
+      case WorkerEvent.BidsWithdrawn(var type) -> bidder.withdraw(type);
       case WorkerEvent.DiskSpaceMeasured(long bytes) -> context.freeDiskBytes = bytes;
       case WorkerEvent.DrainRequested() -> drain();
       case WorkerEvent.StopRequested() -> {
@@ -236,9 +236,6 @@ public final class Worker {
         || event.payloadSize() > context.config.maxPayloadSize()
         || !event.timeLeft().isPositive()) {
       context.decline(assignment, DeclineReason.INVALID, "the award does not match the bid");
-    } else if (!context.config.allows(assignment.requester(), event.submitter())) {
-      context.decline(
-          assignment, DeclineReason.NOT_ALLOWED, "this client is not allowed to send work here");
     } else if (assignment.attempt().number() > 1 && isStillRunning(assignment)) {
       declinePermanently(
           assignment, "an earlier attempt of the job is still running on this worker");

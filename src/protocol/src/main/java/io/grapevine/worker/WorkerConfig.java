@@ -2,12 +2,9 @@ package io.grapevine.worker;
 
 import io.grapevine.job.WorkType;
 import io.grapevine.job.selection.Attributes;
-import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Settings of a worker.
@@ -21,7 +18,6 @@ import org.jspecify.annotations.Nullable;
  * @param maxPayloadSize the largest payload, in bytes
  * @param resultRetention how long an unacknowledged result is retained
  * @param maxResults the maximum number of unacknowledged results; the oldest is removed first
- * @param allowedRequesters the only peers and clients that may send work; empty for all
  * @param attributes the attributes that clients can require
  * @param maxResultsDisk the maximum total size in bytes of unacknowledged results on disk,
  *     excluding their files; the oldest are removed first
@@ -34,28 +30,10 @@ public record WorkerConfig(
     long maxPayloadSize,
     Duration resultRetention,
     int maxResults,
-    Set<AllowedRequester> allowedRequesters,
     Attributes attributes,
     long maxResultsDisk) {
 
   public WorkerConfig {
     concurrency = new TreeMap<>(concurrency);
-    allowedRequesters = Set.copyOf(allowedRequesters);
-  }
-
-  /** Whether any client of the given requester may send work. Offers do not identify the client. */
-  boolean allowsRequester(PeerId requester) {
-    return allowedRequesters.isEmpty()
-        || allowedRequesters.stream().anyMatch(allowed -> allowed.peer().equals(requester));
-  }
-
-  /**
-   * Whether the given client may send work. {@code submitter} is null if the award does not
-   * identify the client.
-   */
-  public boolean allows(PeerId requester, @Nullable String submitter) {
-    return allowedRequesters.isEmpty()
-        || allowedRequesters.contains(new AllowedRequester(requester, null))
-        || allowedRequesters.contains(new AllowedRequester(requester, submitter));
   }
 }

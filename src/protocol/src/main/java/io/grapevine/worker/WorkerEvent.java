@@ -11,7 +11,6 @@ import io.grapevine.job.selection.Readiness;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -106,10 +105,10 @@ public sealed interface WorkerEvent {
   record ResultUnreadable(Assignment assignment) implements WorkerEvent {}
 
   /**
-   * These work types have become unavailable. The worker frees the slots that it has reserved for
-   * them, and declines awards of these types until it has bid again.
+   * This work type has become unavailable. The worker frees the slots that it has reserved for it,
+   * and declines its awards until it has bid again.
    */
-  record BidsWithdrawn(Set<WorkType> types) implements WorkerEvent {}
+  record BidsWithdrawn(WorkType type) implements WorkerEvent {}
 
   /** The disk space available for payloads and results was measured, in bytes. */
   record DiskSpaceMeasured(long bytes) implements WorkerEvent {}

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
-import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.testing.JobSamples;
 import java.lang.reflect.RecordComponent;
 import java.time.Duration;
@@ -31,12 +30,9 @@ class OptionRulesTest {
           .requirements(
               new Requirements(
                   List.of(new Requirement("gpu", Comparison.EQUALS, "yes")), List.of()))
-          .policy(SelectionPolicy.FAIR)
           .priority(Priority.HIGH)
           .attemptTimeout(MINUTE)
           .workers(Set.of(JobSamples.peer(5)))
-          .preferredWorker(JobSamples.peer(5))
-          .readers(List.of(new ReaderName("bob")))
           .callback("https://example.com/")
           .runAt(Instant.EPOCH)
           .delay(MINUTE)
@@ -73,16 +69,16 @@ class OptionRulesTest {
   }
 
   @Test
-  void childInheritsWhoMayRunAndReadItButNotHowItRuns() throws Exception {
+  void childInheritsWhoMayRunItButNotHowItRuns() throws Exception {
     assertThat(inherited(Content.JSON))
-        .contains("labels", "priority", "workers", "readers", "trace")
+        .contains("labels", "priority", "workers", "trace")
         .doesNotContain("maxAttempts", "requirements", "callback", "after", "concurrency");
   }
 
   @Test
   void itemInheritsHowItRunsButNotWhen() throws Exception {
     assertThat(inherited(ListTypes.ITEMS))
-        .contains("workers", "readers", "maxAttempts", "attemptTimeout", "delivery", "requirements")
+        .contains("workers", "maxAttempts", "attemptTimeout", "delivery", "requirements")
         .doesNotContain("timeout", "runAt", "callback", "after", "concurrency", "trace");
   }
 

@@ -13,7 +13,9 @@ import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobOptionsBuilder;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.selection.ChoiceReason;
-import io.grapevine.job.selection.SelectionPolicy;
+import io.grapevine.job.selection.Comparison;
+import io.grapevine.job.selection.Requirement;
+import io.grapevine.job.selection.Requirements;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEffect.Claim;
 import io.grapevine.scheduler.SchedulerEvent.Recovered;
@@ -87,8 +89,10 @@ class ClaimTest {
 
   @Test
   void jobWithOtherPreferencesThanTheSampleIsNotAwarded() {
-    assertThat(claim.award(FREE, storedWith(it -> it.preferredWorker(peer(5))))).isEmpty();
-    assertThat(claim.award(FREE, storedWith(it -> it.policy(SelectionPolicy.FAIR)))).isEmpty();
+    var soft =
+        new Requirements(List.of(), List.of(new Requirement("name", Comparison.EQUALS, "attic")));
+
+    assertThat(claim.award(FREE, storedWith(it -> it.requirements(soft)))).isEmpty();
   }
 
   private static Claim claim(PeerId requester, boolean awards) {

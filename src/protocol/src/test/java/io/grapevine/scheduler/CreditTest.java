@@ -16,6 +16,9 @@ import io.grapevine.job.StartBudget;
 import io.grapevine.job.Usage;
 import io.grapevine.job.message.Bid;
 import io.grapevine.job.message.DeclineReason;
+import io.grapevine.job.selection.Comparison;
+import io.grapevine.job.selection.Requirement;
+import io.grapevine.job.selection.Requirements;
 import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.util.List;
@@ -158,7 +161,10 @@ class CreditTest {
         options -> options.maxAttempts(1),
         options -> options.concurrency(new Concurrency("key", 100)),
         options -> options.timeout(SECOND.multipliedBy(4)),
-        options -> options.preferredWorker(JobSamples.peer(1)));
+        options ->
+            options.requirements(
+                new Requirements(
+                    List.of(), List.of(new Requirement("name", Comparison.EQUALS, "attic")))));
   }
 
   @Test

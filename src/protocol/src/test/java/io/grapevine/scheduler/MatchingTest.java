@@ -40,13 +40,8 @@ class MatchingTest {
   private final WorkerRegistry registry = new WorkerRegistry(_ -> new Reliability());
   private final Set<Integer> tried = new LinkedHashSet<>();
   private final Map<Integer, Double> workDone = new LinkedHashMap<>();
-  private final Matching matching =
-      new Matching(
-          SelectionPolicy.SOONEST,
-          worker -> workDone.getOrDefault(SchedulerFixture.number(worker), 0.0));
+  private Matching matching = matching(SelectionPolicy.SOONEST);
   private List<Requirement> soft = List.of();
-  private @Nullable PeerId preferred;
-  private SelectionPolicy policy = SelectionPolicy.SOONEST;
   private Instant now = START;
   private int attempts;
 
@@ -60,10 +55,8 @@ class MatchingTest {
     assertThat(reason()).isEqualTo(ChoiceReason.SOONEST);
     worker(3, 1, Duration.ofMillis(2_100));
     assertThat(reason()).isEqualTo(ChoiceReason.LEAST_LOADED);
-    policy = SelectionPolicy.FAIR;
+    matching = matching(SelectionPolicy.FAIR);
     assertThat(reason()).isEqualTo(ChoiceReason.LEAST_WORK);
-    preferred = peer(1);
-    assertThat(reason()).isEqualTo(ChoiceReason.PREFERRED);
   }
 
   @Test
@@ -124,7 +117,7 @@ class MatchingTest {
   @ParameterizedTest
   @CsvSource({"1, 2", "2, 1"})
   void fairPolicyChoosesTheWorkerThatHasDoneTheLeastWork(int fast, int slow) {
-    policy = SelectionPolicy.FAIR;
+    matching = matching(SelectionPolicy.FAIR);
     worker(fast, 1, Duration.ofSeconds(1));
     worker(slow, 2, Duration.ofSeconds(9));
     workDone.put(fast, 15.0);
@@ -142,21 +135,6 @@ class MatchingTest {
     assertThat(choose(9)).contains(2);
     worker(2, 1, Duration.ofSeconds(4), Attributes.of(Map.of("region", "eu")));
     assertThat(choose(9)).contains(1);
-  }
-
-  @Test
-  void preferredWorkerWinsAlthoughItIsSlower() {
-    worker(1, 1, Duration.ofSeconds(1));
-    worker(2, 1, Duration.ofSeconds(20));
-    preferred = peer(2);
-    assertThat(choose(1)).contains(2);
-  }
-
-  @Test
-  void preferredWorkerThatIsAbsentHoldsNoJobBack() {
-    worker(1, 1, Duration.ofSeconds(1));
-    preferred = peer(2);
-    assertThat(choose(1)).contains(1);
   }
 
   // Workers that failed
@@ -391,6 +369,11 @@ class MatchingTest {
     return SchedulerFixture.bid(1, worker, slots, load);
   }
 
+  private Matching matching(SelectionPolicy policy) {
+    return new Matching(
+        policy, worker -> workDone.getOrDefault(SchedulerFixture.number(worker), 0.0));
+  }
+
   private final class Waiting implements WaitingJob {
     @Override
     public JobSpec spec() {
@@ -402,8 +385,6 @@ class MatchingTest {
           plain.options().toBuilder()
               .maxAttempts(3)
               .requirements(new Requirements(List.of(), soft))
-              .preferredWorker(preferred)
-              .policy(policy)
               .build(),
           null,
           "ada");

@@ -116,7 +116,6 @@ final class SchedulerFixture {
     /** The attempts that wait for a slot. */
     private final Queue<AttemptId> held = new ArrayDeque<>();
 
-    private @Nullable String refusedClient;
     private Predicate<Kind> kinds = _ -> true;
     private Duration bidTime = LATENCY;
     private long maxPayloadSize = MAX_PAYLOAD_SIZE;
@@ -166,11 +165,6 @@ final class SchedulerFixture {
     /** The worker accepts payloads of up to so many bytes. */
     void accepting(long bytes) {
       maxPayloadSize = bytes;
-    }
-
-    /** The worker declines the awards of this client. */
-    void refusing(String client) {
-      refusedClient = client;
     }
 
     /** The worker fails at once what it gets. */
@@ -445,11 +439,6 @@ final class SchedulerFixture {
       later(LATENCY, () -> news(new AttemptEvent.DialFailed(dial.attempt(), "refused")));
     } else if (running.containsKey(dial.attempt())) {
       later(LATENCY, () -> news(new AttemptEvent.AwardConfirmed(dial.attempt())));
-    } else if (machine.refusedClient != null && machine.refusedClient.equals(dial.job().client())) {
-      later(
-          LATENCY,
-          () ->
-              news(new AttemptEvent.AwardDeclined(dial.attempt(), DeclineReason.NOT_ALLOWED, "")));
     } else if (machine.isDeclining || (machine.used >= machine.slots && !dial.mayWait())) {
       later(
           LATENCY,

@@ -114,7 +114,7 @@ public final class JobSamples {
     return new AwardCredential(requester, TOKEN, 0);
   }
 
-  /** An announcement of a peer that is not paused, in a small network. */
+  /** An announcement of a peer in a small network. */
   public static Announcement announcement(
       PeerId peer,
       String name,
@@ -130,9 +130,24 @@ public final class JobSamples {
         version,
         attributes,
         Announcement.MIN_INTERVAL,
-        Duration.ZERO,
+        Announcement.Code.NONE,
         List.of(),
         Map.of());
+  }
+
+  /** The same announcement from a worker that runs other code. */
+  public static Announcement withCode(Announcement said, Announcement.Code code) {
+    return new Announcement(
+        said.peer(),
+        said.name(),
+        said.workTypes(),
+        said.load(),
+        said.version(),
+        said.attributes(),
+        said.interval(),
+        code,
+        said.capabilities(),
+        said.obstacles());
   }
 
   /** Random bytes, which are the same for the same size. */

@@ -2,14 +2,10 @@ package io.grapevine.testing;
 
 import io.grapevine.job.WorkType;
 import io.grapevine.job.selection.Attributes;
-import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.worker.AllowedRequester;
 import io.grapevine.worker.WorkerConfig;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 
 /** Settings of a worker, of which a test changes some. */
 public final class WorkerSettings {
@@ -20,7 +16,6 @@ public final class WorkerSettings {
   private long maxPayloadSize = 8L << 20;
   private Duration resultRetention = Duration.ofMinutes(10);
   private int maxResults = 1_000;
-  private Set<AllowedRequester> requesters = Set.of();
   private Attributes attributes = Attributes.NONE;
   private long maxResultsDisk;
 
@@ -58,17 +53,6 @@ public final class WorkerSettings {
     return this;
   }
 
-  public WorkerSettings requesters(Set<PeerId> rules) {
-    requesters =
-        rules.stream().map(peer -> new AllowedRequester(peer, null)).collect(Collectors.toSet());
-    return this;
-  }
-
-  public WorkerSettings onlyClient(String client, PeerId peer) {
-    requesters = Set.of(new AllowedRequester(peer, client));
-    return this;
-  }
-
   public WorkerSettings attributes(Attributes named) {
     attributes = named;
     return this;
@@ -88,7 +72,6 @@ public final class WorkerSettings {
         maxPayloadSize,
         resultRetention,
         maxResults,
-        requesters,
         attributes,
         maxResultsDisk);
   }

@@ -12,12 +12,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.Client;
 import io.grapevine.job.message.DeclineReason;
-import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Set;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class WorkerAwardTest {
@@ -117,20 +114,15 @@ class WorkerAwardTest {
   }
 
   @Test
-  void awardOfAClientThatIsNotAllowedIsDeclinedAndLeavesTheSlotToOthers() {
-    PeerId requester = JobSamples.peer(REQUESTER);
-    WorkerFixture fixture =
-        new WorkerFixture(WorkerFixture.settings(1).onlyClient("ada", requester).config()).offer(1);
+  void runKnowsTheClientThatSubmittedItsJob() {
+    WorkerFixture fixture = WorkerFixture.withSlots(1).offer(1);
 
-    assertThat(awardFor("ben", fixture).lines()).containsExactly("decline #1 NOT_ALLOWED");
-    assertThat(awardFor(null, fixture).lines()).containsExactly("decline #1 NOT_ALLOWED");
     assertThat(awardFor("ada", fixture).lines()).containsExactly("confirm #1");
     assertThat(fixture.payload(1, 1).only(WorkerEffect.StartRun.class).submitter())
-        .isEqualTo(new Client("ada", requester));
-    assertThat(fixture.offer(WorkerFixture.OTHER, 1).lines()).containsExactly("refuse NOT_ALLOWED");
+        .isEqualTo(new Client("ada", JobSamples.peer(REQUESTER)));
   }
 
-  private static WorkerFixture awardFor(@Nullable String client, WorkerFixture fixture) {
+  private static WorkerFixture awardFor(String client, WorkerFixture fixture) {
     Assignment assignment = fixture.assign(REQUESTER, 1, 1, ECHO);
     return fixture.send(
         new WorkerEvent.AwardReceived(
@@ -324,7 +316,7 @@ class WorkerAwardTest {
   @Test
   void awardOnAWithdrawnBidIsDeclinedForGood() {
     WorkerFixture fixture =
-        WorkerFixture.withSlots(1).offer(1).send(new WorkerEvent.BidsWithdrawn(Set.of(ECHO)));
+        WorkerFixture.withSlots(1).offer(1).send(new WorkerEvent.BidsWithdrawn(ECHO));
     assertThat(fixture.award(1).lines()).containsExactly("decline #1 NO_CAPACITY");
 
     fixture.offer(1).send(WorkerFixture.award(fixture.assignment(1, 1), ECHO, 0, TIME_LEFT, LEASE));

@@ -19,7 +19,6 @@ import io.grapevine.job.selection.Load;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.ReservationId;
-import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -130,13 +129,6 @@ class WorkerBiddingTest {
   }
 
   // Refusals
-
-  @Test
-  void requesterThatIsNotAllowedIsRefused() {
-    Set<PeerId> only = Set.of(peer(REQUESTER));
-    assertThat(withRules(only).offer(1).lines()).containsExactly("bid 1 for 100");
-    assertThat(withRules(only).offer(OTHER, 1).lines()).containsExactly("refuse NOT_ALLOWED");
-  }
 
   @Test
   void obstacleOfTheHandlerIsARefusal() {
@@ -257,9 +249,5 @@ class WorkerBiddingTest {
 
   private static String detail(WorkerFixture fixture) {
     return fixture.only(WorkerEffect.SendRefusal.class).refusal().detail();
-  }
-
-  private static WorkerFixture withRules(Set<PeerId> rules) {
-    return new WorkerFixture(WorkerFixture.settings(1).requesters(rules).config());
   }
 }

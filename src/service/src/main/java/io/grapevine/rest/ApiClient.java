@@ -6,19 +6,14 @@ import jakarta.servlet.http.HttpServletRequest;
 /** The client of the current request, and the names under which its usage counts against limits. */
 public final class ApiClient {
   private final HttpServletRequest request;
-  private final String nameHeader;
 
-  /**
-   * @param nameHeader the header in which clients identify themselves if the API needs no key
-   */
-  public ApiClient(HttpServletRequest request, String nameHeader) {
+  public ApiClient(HttpServletRequest request) {
     this.request = request;
-    this.nameHeader = nameHeader;
   }
 
   /** The client's name, which scopes its quota and its idempotency keys. */
   public String name() {
-    return Parameters.client(request, nameHeader);
+    return Parameters.client(request);
   }
 
   /**

@@ -34,6 +34,7 @@ public final class Parameters {
   public static final int MAX_LIMIT = 1_000;
 
   private static final int MAX_KEY_LENGTH = 255;
+  private static final String CLIENT_HEADER = "X-Client-Id";
   private static final int MAX_CLIENT_LENGTH = 128;
 
   private Parameters() {}
@@ -144,18 +145,18 @@ public final class Parameters {
   }
 
   /**
-   * Identifies the client by its key name or token subject. If the API needs no key, uses the given
-   * header instead, and falls back to the client's IP address.
-   *
-   * @param header the name of the header that identifies the client, or empty to ignore headers
+   * Identifies the client by its key name or token subject. If the API needs no key, uses the
+   * header {@value #CLIENT_HEADER} instead, and falls back to the client's IP address.
    */
-  public static String client(HttpServletRequest request, String header) {
+  public static String client(HttpServletRequest request) {
     String proven = request.getRemoteUser();
     if (proven != null && !proven.equals(Access.EVERYONE)) {
       return Client.isName(proven) ? proven : Digest.of(proven.getBytes(UTF_8)).hex();
     }
-    String name = header.isEmpty() ? null : request.getHeader(header);
-    return name == null ? request.getRemoteAddr() : printable(header, name, MAX_CLIENT_LENGTH);
+    String name = request.getHeader(CLIENT_HEADER);
+    return name == null
+        ? request.getRemoteAddr()
+        : printable(CLIENT_HEADER, name, MAX_CLIENT_LENGTH);
   }
 
   /** Identifies the request's client for job access checks. */
@@ -165,7 +166,7 @@ public final class Parameters {
     }
     return AccessLevel.ADMIN.isGrantedTo(proven)
         ? Caller.ADMINISTRATOR
-        : Caller.named(client(request, ""));
+        : Caller.named(client(request));
   }
 
   private static String printable(String header, String text, int maxLength) {

@@ -4,8 +4,6 @@ import io.grapevine.rest.access.AccessLevel;
 import io.grapevine.rest.access.Requires;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
-import java.util.Arrays;
-import java.util.List;
 import org.springframework.http.MediaType;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
@@ -17,12 +15,6 @@ import org.springframework.web.bind.annotation.RestController;
 @RequestMapping(path = "/problems", produces = MediaType.APPLICATION_JSON_VALUE)
 final class ProblemTypeController {
 
-  @GetMapping
-  @Requires(AccessLevel.READ)
-  Kinds list() {
-    return new Kinds(Arrays.stream(ProblemType.values()).map(Kind::of).toList());
-  }
-
   @GetMapping("/{name}")
   @Requires(AccessLevel.READ)
   Kind find(@PathVariable("name") String name) {
@@ -32,10 +24,8 @@ final class ProblemTypeController {
             () ->
                 ProblemException.of(
                     ProblemType.NOT_FOUND,
-                    "There is no such problem type. Omit the name to list all types."));
+                    "There is no such problem type. Use the type from an error response."));
   }
-
-  record Kinds(List<Kind> items) {}
 
   record Kind(String type, String title, int status, String description) {
     static Kind of(ProblemType type) {

@@ -15,12 +15,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *     name are always allowed
  * @param maxWait maximum time that a request with {@code Prefer: wait} is held open; keep it below
  *     your proxy's timeout, which is 60 s for nginx and 30 s or less for some others
- * @param clientHeader request header that identifies a client, for its quota and its idempotency
- *     keys; used only if the API needs no key; without the header, the client's IP address is used
  * @param maxEventStreams maximum number of open event streams, of which one client may use a
  *     quarter; streams of batch results count against the same limit
- * @param eventStreamHeartbeat interval at which an idle event stream sends a heartbeat comment, to
- *     detect disconnected clients
  * @param stopDelay how long a peer keeps serving before it shuts down, so that a load balancer can
  *     take it out of rotation; meanwhile, clients are asked to close their connections
  */
@@ -28,9 +24,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 public record RestProperties(
     @DefaultValue List<String> allowedHosts,
     @Bounds(min = 1) @DefaultValue("25s") Duration maxWait,
-    @DefaultValue("X-Client-Id") String clientHeader,
     @Bounds(min = 1) @DefaultValue("256") int maxEventStreams,
-    @Bounds(min = 1) @DefaultValue("15s") Duration eventStreamHeartbeat,
     @Bounds(min = 0) @DefaultValue("0s") Duration stopDelay) {
 
   private static final Pattern HOST = Pattern.compile("[A-Za-z0-9._-]+");

@@ -133,7 +133,7 @@ class ContractAgreementTest extends RestTest {
       members(JobSubmission.class)
           .map(RecordComponent::getName)
           .filter(name -> leftOut != null && !name.matches(leftOut))
-          .forEach(name -> read.add(name.replaceFirst("^(label|worker|reader)s$", "$1")));
+          .forEach(name -> read.add(name.replaceFirst("^(label|worker)s$", "$1")));
       for (Parameter parameter : route.handler().getMethod().getParameters()) {
         if (resolvers.stream().anyMatch(resolver -> resolver.type() == parameter.getType())
             || parameter.getType() == MultiValueMap.class) {

@@ -84,11 +84,6 @@ public final class FakeMembers implements NetworkMembers {
   }
 
   @Override
-  public void leave() throws MembershipException {
-    remove(Peers.SELF);
-  }
-
-  @Override
   public List<PeerId> administrators() {
     return fixed ? List.of() : List.copyOf(administrators);
   }

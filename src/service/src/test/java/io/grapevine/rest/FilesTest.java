@@ -445,11 +445,10 @@ class FilesTest {
   }
 
   @Test
-  void releaseIsRefusedToAReaderAndToAStranger() throws Exception {
-    String shared = quoted("{'type':'mirror','payload':1,'readers':['bob']}");
-    JsonNode job = succeeded(call(ADA, "POST", "jobs", shared, TYPE, Content.JSON));
+  void releaseIsRefusedToAnotherClient() throws Exception {
+    String body = quoted("{'type':'mirror','payload':1}");
+    JsonNode job = succeeded(call(ADA, "POST", "jobs", body, TYPE, Content.JSON));
 
-    answer(release(BOB, job), 403, "Problem");
     answer(release(EVE, job), 404, "Problem");
   }
 

@@ -19,7 +19,7 @@ class ForeignRequestsTest extends RestTest {
         "OPTIONS /api/v1/jobs",
         "POST /api/v1/jobs",
         "GET /nowhere",
-        "GET /problems",
+        "GET /problems/not-found",
         "GET /v3/api-docs",
         "GET /swagger-ui.html",
         "GET /swagger-ui/index.html",

@@ -354,12 +354,10 @@ class JobQueueTest {
         switch (option) {
           case "maxAttempts", "concurrencyLimit" -> "2";
           case "delivery" -> "'AT_MOST_ONCE'";
-          case "policy" -> "'FAIR'";
           case "priority" -> "'HIGH'";
           case "requirements" ->
               "{'hard':[{'attribute':'gpu','is':'EQUALS','value':'yes'}],'soft':[]}";
           case "workers" -> "[" + worker + "]";
-          case "preferredWorker" -> worker;
           case "callback" -> "'http://127.0.0.1:" + limited.getAddress().getPort() + "/'";
           case "runAt" -> "'" + Instant.now().plus(Duration.ofDays(1)) + "'";
           case "timeout", "delay", "uniqueKey" -> "'PT1H'";
@@ -382,9 +380,7 @@ class JobQueueTest {
     JsonNode one = value.isArray() ? value.get(0) : value;
     String text =
         option.equals("labels") ? "team=search" : one.isObject() ? one.toString() : one.asString();
-    return option.replaceFirst("^(label|worker|reader)s$", "$1")
-        + "="
-        + URLEncoder.encode(text, UTF_8);
+    return option.replaceFirst("^(label|worker)s$", "$1") + "=" + URLEncoder.encode(text, UTF_8);
   }
 
   private static String failedBatch() {
@@ -869,16 +865,16 @@ UNION ALL VALUES ('', 'MACHINE:%1$s', 'one', 1, 1), ('', 'MACHINE:%1$s', 'other'
 
   @Test
   void deletionAndRunningNowAreOnlyForTheSubmitter() {
-    String id = echo("1", "'delay':'2h','readers':['bob'],'labels':{'test':'reader'}");
+    String id = echo("1", "'delay':'2h','labels':{'test':'owner'}");
     String job = "jobs/" + id;
-    call(BOB, "POST", job + "/run", "", 403);
+    call(BOB, "POST", job + "/run", "", 404);
     call(ADA, "DELETE", job, "", 409);
     cancel(id);
     awaitStatus(id, "CANCELLED");
 
-    call(BOB, "DELETE", job, "", 403);
-    assertThat(text(call(BOB, "POST", "jobs/delete?label=test=reader", "", 200), "/skipped/0/id"))
-        .isEqualTo(id);
+    call(BOB, "DELETE", job, "", 404);
+    assertThat(call(BOB, "POST", "jobs/delete?label=test=owner", "", 200).toString())
+        .doesNotContain(id);
     call(ADA, "DELETE", job, "", 204);
 
     call(ADA, "DELETE", job, "", 404);

@@ -222,7 +222,7 @@ class OpenApiContractTest extends RestTest {
     assertValid("WorkerPage", get("/api/v1/workers").body());
     assertValid("OutcomePage", get("/api/v1/outcomes").body());
     assertValid("Network", get("/api/v1/network").body());
-    assertValid("ProblemKindPage", get("/problems").body());
+    assertValid("ProblemKind", get("/problems/not-found").body());
     assertValid("Problem", submit("{\"x\":1}").body());
   }
 

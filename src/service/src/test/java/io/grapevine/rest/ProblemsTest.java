@@ -294,9 +294,4 @@ class ProblemsTest extends RestTest {
     assertThat(kind.path("status").asInt(0)).isEqualTo(type.status());
     assertThat(kind.path("description").asString("")).endsWith(".");
   }
-
-  @Test
-  void problemTypesAreListed() throws Exception {
-    assertThat(json(get("/problems")).path("items")).hasSize(ProblemType.values().length);
-  }
 }

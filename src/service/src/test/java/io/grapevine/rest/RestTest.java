@@ -11,6 +11,7 @@ import io.grapevine.files.FileFolder;
 import io.grapevine.job.WorkType;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.rest.access.LoginStore;
+import io.grapevine.rest.jobs.ShortHeartbeat;
 import io.grapevine.starter.PeerAutoConfiguration;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.testing.Databases;
@@ -39,6 +40,7 @@ import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.test.web.server.LocalServerPort;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.ComponentScan;
+import org.springframework.context.annotation.Import;
 import org.springframework.test.context.TestPropertySource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -54,8 +56,7 @@ import tools.jackson.databind.json.JsonMapper;
       "grapevine.rest.max-wait=3s",
       "grapevine.access.key-file=" + RestTest.KEY_FILE,
       "grapevine.rest.allowed-hosts=Peer.example.com,image_resizer",
-      "grapevine.rest.max-event-streams=2",
-      "grapevine.rest.event-stream-heartbeat=50ms"
+      "grapevine.rest.max-event-streams=2"
     })
 @TestPropertySource(properties = "grapevine.access.open=true")
 public abstract class RestTest {
@@ -148,6 +149,7 @@ public abstract class RestTest {
   /** Not a configuration class, so that scanning tests for components does not find it. */
   @EnableAutoConfiguration(exclude = PeerAutoConfiguration.class)
   @ComponentScan(basePackageClasses = RestProperties.class)
+  @Import(ShortHeartbeat.class)
   static class Slice {
     @Bean
     FakeCoordinationService coordinationService() {

@@ -109,7 +109,7 @@ public class SettingsCheckTest {
     "grapevine.storage.pasword, password",
     "grapevine.http.endpoints.resize.timout, are url",
     "grapevine.worker.processors.max, settings.md",
-    "grapevine.job.max-timeout, settings.md",
+    "grapevine.job.max-attempts, settings.md",
     "grapevin.worker.processors, settings.md",
     "grapevine.network.listen.port, settings.md",
     "grapevine.jobs.waiting.max, settings.md",
@@ -181,7 +181,6 @@ public class SettingsCheckTest {
         "http.endpoints.resize.concurrency | many | not a whole number",
         "network.listen | /ip4/10.0.0.5/tcp/4001,10.0.0.6 | 10.0.0.6",
         "network.access.denied-networks | 10.0.0.1/8 | 10.0.0.1/8",
-        "network.access.allowed-peers | nas | nas",
         "storage.lease | 10ms | must be at least 1000ms.",
       })
   void wrongValueIsRefusedWithItsSetting(String name, String value, String reason) {
@@ -240,7 +239,7 @@ public class SettingsCheckTest {
                 "grapevine.jobs.lease=PT3S",
                 "grapevine.jobs.drain-limit=0",
                 "grapevine.worker.max-results-disk=0",
-                "grapevine.worker.result-retention=1h",
+                "grapevine.storage.lease=1h",
                 "grapevine.http.endpoints.resize.url=http://127.0.0.1/"))
         .isEmpty();
   }

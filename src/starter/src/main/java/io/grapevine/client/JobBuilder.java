@@ -16,8 +16,8 @@ import java.time.ZoneId;
  *     .submit();
  * }
  *
- * <p>Repeated calls add to a job's predecessors, requirements, workers, readers and labels. For all
- * other options, the last call counts.
+ * <p>Repeated calls add to a job's predecessors, requirements, workers and labels. For all other
+ * options, the last call counts.
  *
  * <p>A malformed value causes an {@link IllegalArgumentException}, at the latest in {@link
  * #submit}.
@@ -30,14 +30,6 @@ public interface JobBuilder {
     HIGH,
     NORMAL,
     LOW
-  }
-
-  /** How a worker is chosen. */
-  enum Policy {
-    /** Chooses the worker that is expected to finish first. */
-    SOONEST,
-    /** Chooses the worker that has recently done the least work. */
-    FAIR
   }
 
   /** How a worker's attribute is compared with a value. */
@@ -123,15 +115,6 @@ public interface JobBuilder {
 
   /** Restricts the job to the peers with these ids. */
   JobBuilder workers(String... peerIds);
-
-  /** Prefers the peer with this id, if it has a free slot. */
-  JobBuilder preferredWorker(String peerId);
-
-  /** Allows these REST API clients to read and cancel the job. */
-  JobBuilder readers(String... clients);
-
-  /** Sets how the worker is chosen. The default is the worker that is expected to finish first. */
-  JobBuilder policy(Policy policy);
 
   /** Adds a label by which jobs can be filtered. A job can have at most 32 labels. */
   JobBuilder label(String name, String value);

@@ -101,7 +101,7 @@ public enum GrapevineMeter {
   WORKERS(GAUGE, "Known workers that offer the type. Only requesters have this meter", "type"),
   MACHINES(
       GAUGE,
-      "Workers by state: ready, paused by their owner, blocked by a fault, or failing (quarantined"
+      "Workers by state: ready, blocked by a fault, or failing (quarantined"
           + " for a type that succeeds on other workers)",
       "machine",
       "state"),

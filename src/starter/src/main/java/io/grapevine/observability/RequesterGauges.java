@@ -24,7 +24,6 @@ import io.grapevine.job.selection.Load;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.membership.NetworkMembers;
 import io.grapevine.membership.Rights;
-import io.grapevine.work.RunningCode;
 import io.micrometer.core.instrument.Gauge;
 import java.time.Duration;
 import java.util.HashMap;
@@ -54,7 +53,6 @@ public final class RequesterGauges implements PeriodicTask.Pass {
 
   private enum State {
     READY,
-    PAUSED,
     BLOCKED,
     FAILING
   }
@@ -122,7 +120,7 @@ public final class RequesterGauges implements PeriodicTask.Pass {
             .distinct()
             .forEach(type -> machineGauges.add(WORKERS, 1, type));
         if (versionGauges.next.size() < MAX_VERSIONS) {
-          String code = announcement.attributes().find(RunningCode.VERSION).orElse("");
+          String code = requireNonNullElse(announcement.code().version(), "");
           versionGauges.add(MACHINE_VERSIONS, 1, machine, announcement.version(), code);
         }
       }
@@ -133,9 +131,6 @@ public final class RequesterGauges implements PeriodicTask.Pass {
   }
 
   private static State stateOf(Announcement announcement) {
-    if (announcement.pausedFor().isPositive()) {
-      return State.PAUSED;
-    }
     return announcement.obstacles().isEmpty() ? State.READY : State.BLOCKED;
   }
 

@@ -2,7 +2,6 @@ package io.grapevine.starter;
 
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.multiformats.MultiaddrProtocol;
-import io.grapevine.libp2p.resources.AccessList;
 import io.grapevine.network.StackProvider;
 import io.grapevine.starter.settings.NetworkAccessProperties;
 import io.grapevine.starter.settings.NetworkProperties;
@@ -69,7 +68,7 @@ final class JvmLibp2pSupport {
               + " grapevine.network.open=true on all peers, and use a firewall to block untrusted"
               + " peers.");
     }
-    if (!access.toAccessList().equals(AccessList.ALL)) {
+    if (!access.deniedNetworks().isEmpty()) {
       reasons.add(
           "The adapter does not filter connections. Remove grapevine.network.access, and use a"
               + " firewall.");

@@ -44,14 +44,14 @@ final class OptionWarnings {
     JobOptions declared = handler.options().defaults();
     if (requireNonNullElse(declared.maxAttempts(), 1) > limits.maxAttempts()
         || requireNonNullElse(declared.attemptTimeout(), Duration.ZERO)
-                .compareTo(limits.maxTimeout())
+                .compareTo(JobOptions.MAX_TIMEOUT)
             > 0) {
       LOG.warn(
-          "{} declares options above this peer's limits of {} attempts and a timeout of {}. Raise"
-              + " grapevine.jobs.max-attempts or max-timeout.",
+          "{} declares options above the limits of {} attempts (grapevine.jobs.max-attempts) and a"
+              + " timeout of {} days, so those limits apply.",
           handler.type(),
           limits.maxAttempts(),
-          limits.maxTimeout());
+          JobOptions.MAX_TIMEOUT.toDays());
     }
   }
 

@@ -5,7 +5,6 @@ import io.grapevine.coordination.directory.PeerNames;
 import io.grapevine.coordination.directory.WorkTypeDescription;
 import io.grapevine.coordination.machine.LoadProbe;
 import io.grapevine.coordination.machine.MachineLoad;
-import io.grapevine.coordination.machine.MachinePause;
 import io.grapevine.coordination.machine.MonotonicClock;
 import io.grapevine.coordination.peer.PeerComponentsBuilder;
 import io.grapevine.coordination.peer.PeerCoordination;
@@ -28,7 +27,6 @@ import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pnet.PreSharedKey;
 import io.grapevine.libp2p.pubsub.PubSub;
-import io.grapevine.libp2p.resources.AccessList;
 import io.grapevine.network.Libp2pJobNetwork;
 import io.grapevine.network.NetworkConfig;
 import io.grapevine.network.PeerNetwork;
@@ -38,7 +36,6 @@ import io.grapevine.network.Topics;
 import io.grapevine.network.WorkTypeDirectory;
 import io.grapevine.network.ledgersync.LedgerSync;
 import io.grapevine.network.membership.Membership;
-import io.grapevine.starter.settings.IdentityProperties;
 import io.grapevine.starter.settings.JobProperties;
 import io.grapevine.starter.settings.NetworkAccessProperties;
 import io.grapevine.starter.settings.NetworkProperties;
@@ -57,7 +54,6 @@ import io.grapevine.work.runner.RunnerConfig;
 import io.grapevine.worker.WorkerConfig;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.Collections;
@@ -80,14 +76,13 @@ final class PeerFactory {
 
   private final PeerProperties peer;
   private final NetworkProperties network;
-  private final AccessList access;
+  private final NetworkAccessProperties access;
   private final @Nullable CallbackFactory callbackFactory;
   private final Membership membership;
   private final JobProperties jobs;
   private final WorkerProperties worker;
   private final HandlerCatalog catalog;
   private final List<PeerExtension> extensions;
-  private final Path pauseFile;
   private final boolean isEmbedded;
 
   private final LoadProbe probe = new MachineLoad();
@@ -113,20 +108,18 @@ final class PeerFactory {
       JobProperties jobs,
       WorkerProperties worker,
       HandlerCatalog catalog,
-      IdentityProperties files,
       List<PeerExtension> extensions,
       @Nullable EmbeddedDefaults embedded) {
     this.isEmbedded = embedded != null;
     this.peer = peer;
     this.network = network;
-    this.access = access.toAccessList();
+    this.access = access;
     this.callbackFactory = callbackFactory;
     this.membership = membership;
     this.jobs = jobs;
     this.worker = worker;
     this.catalog = catalog;
     this.extensions = extensions;
-    this.pauseFile = files.keyFile().resolveSibling("paused-until");
   }
 
   /**
@@ -193,7 +186,7 @@ final class PeerFactory {
             roles.contains(Role.WORKER) ? offerableTypes() : Collections.emptySortedMap());
     names.heardAttributes(identity.peerId(), work.attributes());
     SqlBackend backend = openBackend(persistence, names);
-    boolean keepsAll = roles.contains(Role.REQUESTER) || jobs.keepAllOutcomes();
+    boolean keepsLedger = roles.contains(Role.REQUESTER);
     PeerPermissions permissions = permissions(persistence, identity.peerId(), location);
     OutcomeLedger ledger = persistence.ledger(permissions);
 
@@ -201,9 +194,9 @@ final class PeerFactory {
     Swarm host = peers.host();
     InstantSource clock = persistence.database().clock();
     FileFolder folder = persistence.database().folder();
-    var limits = new NetworkConfig(folder, jobs.allowedWorkers(), permissions, keepsAll);
+    var limits = new NetworkConfig(folder, permissions, keepsLedger);
     var exchange = new Libp2pJobNetwork(peers, limits, observers.network(), observers.tracing());
-    HandlerRunner runner = runner(work, folder, identity.peerId(), location, observers);
+    HandlerRunner runner = runner(work, folder, identity.peerId(), observers);
     runner.setStarting(isEmbedded && location.isFirst());
     CallbackAdmission callbacks = callbacks(backend, host, roles);
     PeerCoordination coordination =
@@ -230,7 +223,7 @@ final class PeerFactory {
     Schedules schedules = new Schedules(backend.schedules(), coordination, clock);
 
     LedgerSync ledgerSync =
-        keepsAll
+        keepsLedger
             ? LedgerSync.start(
                 peers,
                 ledger,
@@ -390,7 +383,7 @@ final class PeerFactory {
             .keyPair(identity)
             .listenAddresses(location.listen())
             .agentVersion(Version.AGENT)
-            .access(access)
+            .deniedNetworks(access.deniedNetworks())
             .network(membership)
             // Act as a relay only in a private network. In an open one, anyone could use the relay.
             .relaying(membership.isPrivate() ? Relaying.CLIENT_AND_RELAY : Relaying.CLIENT)
@@ -421,21 +414,13 @@ final class PeerFactory {
   }
 
   private HandlerRunner runner(
-      WorkerConfig work,
-      FileFolder folder,
-      PeerId self,
-      Location location,
-      PeerObservers observers) {
-    MachinePause pause =
-        new MachinePause(location.isFirst() ? pauseFile : null, InstantSource.system());
+      WorkerConfig work, FileFolder folder, PeerId self, PeerObservers observers) {
     return new HandlerRunner(
         catalog,
         work.concurrency(),
         RunnerConfig.of(
             folder, self, work.sharedSlots() > 0 ? work.sharedSlots() : work.processors()),
-        work.concurrency().isEmpty()
-            ? Availability.always()
-            : worker.availability(pause, () -> probe.sample().cpuOfOthers()),
+        work.concurrency().isEmpty() ? Availability.always() : worker.availability(),
         observers.tracing());
   }
 

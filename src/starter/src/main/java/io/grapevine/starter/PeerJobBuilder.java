@@ -2,7 +2,6 @@ package io.grapevine.starter;
 
 import io.grapevine.client.JobBuilder;
 import io.grapevine.client.JobBuilder.Comparison;
-import io.grapevine.client.JobBuilder.Policy;
 import io.grapevine.client.JobBuilder.Priority;
 import io.grapevine.client.JobId;
 import io.grapevine.coordination.JobRequest;
@@ -15,10 +14,8 @@ import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobOptionsBuilder;
 import io.grapevine.job.Labels;
 import io.grapevine.job.OptionRules;
-import io.grapevine.job.ReaderName;
 import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
-import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.time.Instant;
@@ -43,7 +40,6 @@ final class PeerJobBuilder implements JobBuilder {
   private final List<Requirement> soft = new ArrayList<>();
   private final List<io.grapevine.job.JobId> after = new ArrayList<>();
   private final List<io.grapevine.job.JobId> afterAny = new ArrayList<>();
-  private final List<ReaderName> readers = new ArrayList<>();
   private final Set<PeerId> workers = new HashSet<>();
   private @Nullable String idempotencyKey;
   private PathModule.@Nullable Written paths;
@@ -93,7 +89,7 @@ final class PeerJobBuilder implements JobBuilder {
 
   JobRequest request() {
     options.labels(labels).requirements(new Requirements(hard, soft));
-    options.after(after).afterAny(afterAny).readers(readers).workers(workers);
+    options.after(after).afterAny(afterAny).workers(workers);
     return new JobRequest(
         defaults.type(),
         defaults.payload(),
@@ -195,28 +191,6 @@ final class PeerJobBuilder implements JobBuilder {
   @Override
   public JobBuilder workers(String... peerIds) {
     workers.addAll(Arrays.stream(peerIds).map(PeerJobBuilder::peer).toList());
-    return this;
-  }
-
-  @Override
-  public JobBuilder preferredWorker(String peerId) {
-    options.preferredWorker(peer(peerId));
-    return this;
-  }
-
-  @Override
-  public JobBuilder readers(String... clients) {
-    try {
-      readers.addAll(Arrays.stream(clients).map(ReaderName::parse).toList());
-    } catch (IllegalArgumentException invalid) {
-      throw new IllegalArgumentException("A reader " + invalid.getMessage() + ".", invalid);
-    }
-    return this;
-  }
-
-  @Override
-  public JobBuilder policy(Policy policy) {
-    options.policy(SelectionPolicy.valueOf(policy.name()));
     return this;
   }
 

@@ -42,7 +42,6 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.ListTypes;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.WorkType;
-import io.grapevine.limits.Comparables;
 import io.grapevine.starter.settings.JobProperties;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.runner.CurrentJob;
@@ -179,8 +178,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   private JobOptions defaults(WorkType type) {
     JobProperties limits = parts.get().limits();
     JobOptions declared = declaredOptions(type);
-    Duration longest = Comparables.min(BackoffPolicy.MAX_DEFAULT, limits.maxTimeout());
-    BackoffPolicy usual = new BackoffPolicy(Comparables.min(FIRST_DELAY, longest), longest);
+    BackoffPolicy usual = new BackoffPolicy(FIRST_DELAY, BackoffPolicy.MAX_DEFAULT);
     return declared.toBuilder()
         .maxAttempts(
             requireNonNullElse(declared.maxAttempts(), Math.min(ATTEMPTS, limits.maxAttempts())))

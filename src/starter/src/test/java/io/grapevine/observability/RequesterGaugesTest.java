@@ -7,6 +7,7 @@ import io.grapevine.coordination.queue.Queues;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Quarantine;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.message.Announcement;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.job.selection.Load;
 import io.grapevine.libp2p.peer.PeerId;
@@ -82,7 +83,7 @@ class RequesterGaugesTest {
   @Test
   void machinesOfAPoolAreSummedAndVanishWhenTheyLeave() {
     rights.put(Peers.numbered(1), new Rights(List.of(MAIL), "spot", false));
-    know(1, Map.of("code-version", "v1"));
+    know(1, Map.of());
     know(2, Map.of("pool", "spot"));
     know(3, Map.of());
     service.quarantine(new Quarantine(Peers.numbered(2), MAIL, JobId.at(1, 2, 3), "broken"));
@@ -114,7 +115,11 @@ class RequesterGaugesTest {
             new Load(1, 0, 4, 0, 0),
             "1",
             Attributes.of(attributes));
-    service.know(new KnownPeer(said, Instant.EPOCH, false));
+    service.know(
+        new KnownPeer(
+            JobSamples.withCode(said, new Announcement.Code("v" + number, null)),
+            Instant.EPOCH,
+            false));
   }
 
   private static Queues.State queue(boolean isPaused) {

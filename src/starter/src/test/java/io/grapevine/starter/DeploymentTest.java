@@ -298,7 +298,7 @@ class DeploymentTest {
             NewVersion.class,
             store,
             "grapevine.roles=worker",
-            "grapevine.network.access.denied-peers=" + peer.peerId());
+            "grapevine.network.access.denied-networks=127.0.0.0/8");
 
     assertThat(jobs(web).await(waiting, PATIENCE).as(String.class)).isEqualTo("MONDAY");
     assertThat(worker.getBean(Peer.class).host().isConnected(peer.peerId())).isFalse();

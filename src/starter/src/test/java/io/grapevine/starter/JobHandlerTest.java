@@ -394,10 +394,9 @@ class JobHandlerTest {
     JobBuilder job = jobs.job("none", null);
 
     job.after(first).after(second).after(first).afterAny(first).afterAny(second);
-    job.readers("ada").readers("bob");
 
     var options = ((PeerJobBuilder) job).request().options();
-    assertThat(List.of(options.after(), options.afterAny(), options.readers()))
+    assertThat(List.of(options.after(), options.afterAny()))
         .allSatisfy(list -> assertThat(list).hasSize(2));
   }
 

@@ -47,8 +47,7 @@ class JvmLibp2pSupportTest {
   @CsvSource({
     "open=false, does not support pre-shared keys",
     "listen=/ip4/127.0.0.1/tcp/0 key-file=swarm.key, does not support pre-shared keys",
-    "open=true access.denied-peers=ID, does not filter connections",
-    "open=true access.allowed-networks=10.0.0.0/8, does not filter connections",
+    "open=true access.denied-networks=10.0.0.0/8, does not filter connections",
     "open=true mdns=true, multicast DNS",
     "open=true listen=/dns4/a.example/tcp/4001, listens only on",
     "open=true bootstrap=/ip4/10.0.0.5/tcp/4001, Append /p2p/",

@@ -57,8 +57,7 @@ class OptionWarningsTest {
 
     assertThat(output)
         .contains(
-            "stamp declares options above this peer's limits of 25 attempts",
-            "stamp declares priority");
+            "stamp declares options above the limits of 25 attempts", "stamp declares priority");
   }
 
   @Test

@@ -134,9 +134,6 @@ class PeerJobClientTest {
     for (var priority : JobBuilder.Priority.values()) {
       assertThat(options(job.priority(priority).submit()).priority()).hasToString(priority.name());
     }
-    for (var policy : JobBuilder.Policy.values()) {
-      assertThat(options(job.policy(policy).submit()).policy()).hasToString(policy.name());
-    }
     for (var is : JobBuilder.Comparison.values()) {
       assertThat(jobs.find(jobs.job("echo", 1).require("gpus", is, "1").submit())).isPresent();
     }

@@ -7,9 +7,9 @@ import io.grapevine.libp2p.noise.NoiseException;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pnet.PreSharedKey;
 import io.grapevine.libp2p.pnet.PrivateNetwork;
-import io.grapevine.libp2p.resources.AccessList;
 import io.grapevine.libp2p.resources.AddressScope;
 import io.grapevine.libp2p.resources.LimitReached;
+import io.grapevine.libp2p.resources.NetworkRange;
 import io.grapevine.libp2p.resources.Permit;
 import io.grapevine.libp2p.transport.CloseReason;
 import io.grapevine.libp2p.transport.ConnectionListener;
@@ -34,14 +34,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Upgrades dialled and accepted sockets to connections, subject to the access list and the resource
- * limits, and keeps them in the connection table until they close.
+ * Upgrades dialled and accepted sockets to connections, subject to the denied networks and the
+ * resource limits, and keeps them in the connection table until they close.
  */
 final class Connector implements ConnectionListener {
   private static final Logger LOG = LoggerFactory.getLogger(Connector.class);
 
   private final HostContext host;
-  private final AccessList access;
+  private final List<NetworkRange> deniedNetworks;
   private final PrivateNetwork network;
   private final DialPolicy policy;
   private final Upgrader upgrader;
@@ -50,14 +50,14 @@ final class Connector implements ConnectionListener {
 
   Connector(
       HostContext host,
-      AccessList access,
+      List<NetworkRange> deniedNetworks,
       PrivateNetwork network,
       DialPolicy policy,
       Upgrader upgrader,
       InboundStreams inbound,
       DuplicateIdentity duplicate) {
     this.host = host;
-    this.access = access;
+    this.deniedNetworks = deniedNetworks;
     this.network = network;
     this.policy = policy;
     this.upgrader = upgrader;
@@ -86,7 +86,7 @@ final class Connector implements ConnectionListener {
 
   /** Upgrades a socket or a circuit in the background, or closes it. */
   void accepted(RawConnection raw, Multiaddr address, ConnectionPath path) {
-    if (!access.allows(raw.remote().getAddress())) {
+    if (isDenied(raw.remote().getAddress())) {
       host.refusals().refused(HostRefusal.GATED, address);
       Sockets.closeQuietly(raw);
       return;
@@ -154,10 +154,8 @@ final class Connector implements ConnectionListener {
         : upgradeInbound(opener.open(), address, ConnectionPath.PUNCHED);
   }
 
-  void requireAllowed(PeerId peer) throws DialException {
-    if (!access.allows(peer)) {
-      throw new DialException(Reason.LIMIT, peer + " is denied");
-    }
+  private boolean isDenied(InetAddress address) {
+    return deniedNetworks.stream().anyMatch(range -> range.contains(address));
   }
 
   /**
@@ -232,10 +230,10 @@ final class Connector implements ConnectionListener {
       throws IOException {
     IOException last = new DialException(Reason.NO_ADDRESS, address + " does not resolve");
     for (InetAddress ip : resolve(address)) {
-      if (!access.allows(ip)) {
+      if (isDenied(ip)) {
         last =
             new DialException(
-                Reason.LIMIT, address + " is denied by the access list; its IP address is " + ip);
+                Reason.LIMIT, address + " is in a denied network; its IP address is " + ip);
         continue;
       }
       if (!policy.permits(peer, address, ip)) {
@@ -278,11 +276,6 @@ final class Connector implements ConnectionListener {
       duplicate.metOwnKey(connection, address);
       connection.abort();
       throw new DialException(Reason.SELF, address + " is this peer's own address");
-    }
-    if (!access.allows(peer)) {
-      host.refusals().refused(HostRefusal.GATED, peer);
-      connection.abort();
-      throw new DialException(Reason.LIMIT, peer + " is denied");
     }
     PeerLink link =
         new PeerLink(

@@ -19,7 +19,7 @@ public final class DialException extends IOException {
     IDENTITY_MISMATCH,
     /** The peer was reached but does not support any of the protocols. */
     PROTOCOL_UNSUPPORTED,
-    /** A resource limit or the access list of this host prevented the dial. */
+    /** A resource limit or an access rule of this host prevented the dial. */
     LIMIT,
     /** This host or the connection has been closed. */
     CLOSED,

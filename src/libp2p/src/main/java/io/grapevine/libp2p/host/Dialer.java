@@ -191,7 +191,6 @@ final class Dialer {
       if (!permitted) {
         throw new DialException(Reason.LIMIT, "too many dials are running");
       }
-      connector.requireAllowed(peer);
       // The peer may have dialled this host while this dial was waiting.
       Optional<PeerLink> connected = host.table().usable(peer);
       PeerLink link =

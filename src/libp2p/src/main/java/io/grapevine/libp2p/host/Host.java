@@ -81,7 +81,7 @@ public final class Host implements Swarm {
     connector =
         new Connector(
             host,
-            builder.access,
+            builder.deniedNetworks,
             network,
             policy,
             new Upgrader(
@@ -106,7 +106,7 @@ public final class Host implements Swarm {
           duplicate.check(link, streams);
         });
     watchAddresses(policy);
-    relay(builder.access.hasAddressRules() ? Relaying.NONE : builder.relaying);
+    relay(builder.deniedNetworks.isEmpty() ? builder.relaying : Relaying.NONE);
   }
 
   private void watchAddresses(DialPolicy policy) {

@@ -4,7 +4,7 @@ import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.pnet.PrivateNetwork;
-import io.grapevine.libp2p.resources.AccessList;
+import io.grapevine.libp2p.resources.NetworkRange;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +15,7 @@ public final class HostBuilder {
   String agentVersion = "grapevine";
   HostConfig config = HostConfig.DEFAULT;
   HostObserver observer = HostObserver.NOOP;
-  AccessList access = AccessList.ALL;
+  List<NetworkRange> deniedNetworks = List.of();
   PrivateNetwork network = PrivateNetwork.NONE;
   Relaying relaying = Relaying.NONE;
 
@@ -59,11 +59,12 @@ public final class HostBuilder {
   }
 
   /**
-   * Sets which peers and addresses may connect or be dialled. For a DNS name, each resolved address
-   * is checked.
+   * Sets the addresses that may neither connect nor be dialled. For a DNS name, each resolved
+   * address is checked. Any entry disables relaying, because a relay hides the address of the other
+   * peer.
    */
-  public HostBuilder access(AccessList allowed) {
-    this.access = allowed;
+  public HostBuilder deniedNetworks(List<NetworkRange> ranges) {
+    this.deniedNetworks = List.copyOf(ranges);
     return this;
   }
 
@@ -75,7 +76,7 @@ public final class HostBuilder {
 
   /**
    * Sets the host's role in circuit relay, which is {@code NONE} by default. Relaying is disabled
-   * if the access list has address rules, because a relay hides the remote address.
+   * if any network is denied, because a relay hides the remote address.
    */
   public HostBuilder relaying(Relaying part) {
     this.relaying = part;

@@ -29,7 +29,7 @@ public enum HostRefusal {
   BUFFER_LIMIT(Kind.LIMIT),
   /** A little-used connection was closed because too many were open. */
   TRIMMED(Kind.LIMIT),
-  /** The access list denies an address or a peer. */
+  /** The address is in a denied network, or the peer is not a member. */
   GATED(Kind.POLICY),
   /** An inbound connection did not use a key of the private network. */
   NETWORK_KEY(Kind.POLICY),
@@ -53,7 +53,7 @@ public enum HostRefusal {
   public enum Kind {
     /** A limit was reached. */
     LIMIT,
-    /** The access list or the private network forbids it. */
+    /** A denied network or the private network forbids it. */
     POLICY,
     /** The remote peer or a handler failed. */
     FAILURE,

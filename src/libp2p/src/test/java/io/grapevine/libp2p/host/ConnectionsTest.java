@@ -13,7 +13,6 @@ import io.grapevine.libp2p.host.DialException.Reason;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.libp2p.resources.AccessList;
 import io.grapevine.libp2p.resources.ResourceLimits;
 import io.grapevine.testing.TcpRelay;
 import java.io.IOException;
@@ -277,20 +276,6 @@ class ConnectionsTest {
 
     await().until(() -> observer.refusals(HostRefusal.CONNECTION_LIMIT) == 2);
     assertThat(server.connections()).hasSize(2);
-  }
-
-  @Test
-  void deniedPeerIsRefusedInBothDirections() throws Exception {
-    CountingObserver observer = new CountingObserver();
-    Host denied = hosts.start();
-    AccessList access = new AccessList(Set.of(), Set.of(denied.peerId()), List.of(), List.of());
-    Host server = hosts.start(builder -> builder.observer(observer).access(access));
-
-    assertFails(Reason.LIMIT, () -> Hosts.connect(server, denied));
-    Hosts.connect(denied, server);
-    await().until(() -> observer.refusals(HostRefusal.GATED) == 1);
-    assertThat(server.connections()).isEmpty();
-    await().until(() -> denied.connections().isEmpty());
   }
 
   @Test

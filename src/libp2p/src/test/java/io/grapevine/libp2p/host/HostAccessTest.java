@@ -6,12 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.libp2p.multiformats.Multiaddr;
-import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.libp2p.resources.AccessList;
 import io.grapevine.libp2p.resources.NetworkRange;
 import java.io.IOException;
 import java.util.List;
-import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -28,7 +25,7 @@ class HostAccessTest {
 
   @Test
   void hostKeepsADeniedNetworkOutInBothDirections() throws Exception {
-    Host guarded = guarded(new AccessList(Set.of(), Set.of(), List.of(), loopback()));
+    Host guarded = guarded(loopback());
     Host other = hosts.start();
     assertThatExceptionOfType(DialException.class)
         .isThrownBy(() -> Hosts.connect(guarded, other))
@@ -41,7 +38,7 @@ class HostAccessTest {
 
   @Test
   void hostJudgesANameByItsAddresses() throws Exception {
-    Host guarded = guarded(new AccessList(Set.of(), Set.of(), List.of(), loopback()));
+    Host guarded = guarded(loopback());
     Host other = hosts.start();
     int port = other.addresses().getFirst().tcpPort().orElseThrow();
     Multiaddr name = Multiaddr.parse("/dns4/localhost/tcp/" + port);
@@ -50,22 +47,8 @@ class HostAccessTest {
         .withMessageContaining("denied");
   }
 
-  @Test
-  void hostConnectsOnlyAllowedPeers() throws Exception {
-    Host friend = hosts.start();
-    Host stranger = hosts.start();
-    Set<PeerId> allowed = Set.of(friend.peerId());
-    Host guarded = guarded(new AccessList(allowed, Set.of(), loopback(), List.of()));
-    Hosts.connect(friend, guarded);
-    assertThatExceptionOfType(DialException.class)
-        .isThrownBy(() -> Hosts.connect(guarded, stranger));
-    Hosts.connect(stranger, guarded);
-    await().until(() -> observer.refusals(HostRefusal.GATED) == 1);
-    assertThat(guarded.connectedPeers()).containsExactly(friend.peerId());
-  }
-
-  private Host guarded(AccessList list) throws IOException {
-    return hosts.start(builder -> builder.observer(observer).access(list));
+  private Host guarded(List<NetworkRange> denied) throws IOException {
+    return hosts.start(builder -> builder.observer(observer).deniedNetworks(denied));
   }
 
   private static List<NetworkRange> loopback() throws IOException {

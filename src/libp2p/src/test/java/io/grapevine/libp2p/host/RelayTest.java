@@ -10,8 +10,9 @@ import static org.awaitility.Awaitility.await;
 import io.grapevine.libp2p.fuzz.Records;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.Multiaddr;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pnet.PreSharedKey;
-import io.grapevine.libp2p.resources.AccessList;
+import io.grapevine.libp2p.pnet.PrivateNetwork;
 import io.grapevine.libp2p.resources.NetworkRange;
 import io.grapevine.libp2p.resources.ResourceLimits;
 import io.grapevine.libp2p.wire.HopMessage;
@@ -24,7 +25,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
-import java.util.Set;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -145,12 +145,23 @@ class RelayTest {
   }
 
   @Test
-  void peerBehindARelayStillRefusesWhomItDenies() throws Exception {
+  void peerBehindARelayStillRefusesANonMember() throws Exception {
     Host relay = relay();
     Host mallory = hidden(relay);
     Host alice = hidden(relay);
-    AccessList access = new AccessList(Set.of(), Set.of(mallory.peerId()), List.of(), List.of());
-    Host bob = start(Relaying.CLIENT, builder -> builder.access(access));
+    PrivateNetwork withoutMallory =
+        new PrivateNetwork() {
+          @Override
+          public List<PreSharedKey> keys() {
+            return keys;
+          }
+
+          @Override
+          public boolean admits(PeerId peer, PreSharedKey key) {
+            return !peer.equals(mallory.peerId());
+          }
+        };
+    Host bob = start(Relaying.CLIENT, builder -> builder, withoutMallory);
     connect(bob, relay);
     meet(alice, bob);
 
@@ -159,9 +170,8 @@ class RelayTest {
 
   @Test
   void hostWithRulesAboutAddressesTakesNoCircuits() throws Exception {
-    AccessList access =
-        new AccessList(Set.of(), Set.of(), List.of(), List.of(NetworkRange.of("10.0.0.0/8")));
-    Host strict = start(Relaying.CLIENT_AND_RELAY, builder -> builder.access(access));
+    List<NetworkRange> denied = List.of(NetworkRange.of("10.0.0.0/8"));
+    Host strict = start(Relaying.CLIENT_AND_RELAY, builder -> builder.deniedNetworks(denied));
     Host other = hidden(strict);
 
     await().atMost(LONG).until(() -> !other.peerStore().protocols(strict.peerId()).isEmpty());
@@ -233,11 +243,16 @@ class RelayTest {
   }
 
   private Host start(Relaying part, UnaryOperator<HostBuilder> change) throws IOException {
+    return start(part, change, () -> keys);
+  }
+
+  private Host start(Relaying part, UnaryOperator<HostBuilder> change, PrivateNetwork network)
+      throws IOException {
     HostConfig config = Hosts.impatient(ResourceLimits.DEFAULT);
     HostConfig patient =
         Records.with(
             config, Map.of("times", Records.with(config.times(), Map.of("surplusLimit", LONG))));
     return hosts.start(
-        builder -> change.apply(builder).config(patient).network(() -> keys).relaying(part));
+        builder -> change.apply(builder).config(patient).network(network).relaying(part));
   }
 }

@@ -13,14 +13,12 @@ public interface LoadProbe {
    * The utilization of the machine, as fractions from 0 to 1.
    *
    * @param cpu the total CPU utilization
-   * @param cpuOfOthers the CPU utilization of other processes, excluding low-priority ones
    * @param memory the used fraction of the memory that is available to this peer
    */
-  record Sample(double cpu, double cpuOfOthers, double memory) {
+  record Sample(double cpu, double memory) {
     /** Clamps the values to the range from 0 to 1. */
     public Sample {
       cpu = share(cpu);
-      cpuOfOthers = share(cpuOfOthers);
       memory = share(memory);
     }
 

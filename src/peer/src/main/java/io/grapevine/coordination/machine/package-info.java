@@ -1,7 +1,4 @@
-/**
- * What a peer knows about its machine: the clock, the load, the host name, its own URL, and whether
- * the owner has paused it.
- */
+/** What a peer knows about its machine: the clock, the load, the host name and its own URL. */
 @NullMarked
 package io.grapevine.coordination.machine;
 

@@ -6,7 +6,6 @@ import io.grapevine.coordination.loop.DeadlineListener;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Announcement;
 import io.grapevine.job.message.Sample;
-import io.grapevine.job.selection.Attributes;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -33,7 +32,7 @@ final class Announcer implements DeadlineListener {
   private Instant next;
   private SortedSet<WorkType> workTypes = Collections.emptySortedSet();
   private Map<WorkType, String> obstacles = Map.of();
-  private Attributes attributes = Attributes.NONE;
+  private Announcement.Code code = Announcement.Code.NONE;
 
   Announcer(Supplier<Announcement> announcement, Consumer<Announcement> audience, Instant start) {
     this.announcement = announcement;
@@ -75,7 +74,7 @@ final class Announcer implements DeadlineListener {
       announce(latest);
     } else if (!latest.workTypes().equals(workTypes)
         || !latest.obstacles().equals(obstacles)
-        || !latest.attributes().equals(attributes)) {
+        || !latest.code().equals(code)) {
       announce(latest);
     }
     // Align to the full second, like RecentActivity, so that an idle loop wakes only once for both.
@@ -93,7 +92,7 @@ final class Announcer implements DeadlineListener {
   private void announce(Announcement latest) {
     workTypes = latest.workTypes();
     obstacles = latest.obstacles();
-    attributes = latest.attributes();
+    code = latest.code();
     audience.accept(latest);
   }
 }

@@ -52,6 +52,8 @@ final class RequestRules {
   /** The default timeout of an attempt, so that a hanging attempt does not last for days. */
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofMinutes(10);
 
+  private static final String MAX_TIMEOUT_TEXT = JobOptions.MAX_TIMEOUT.toDays() + " days";
+
   /** How far ahead a job can be scheduled. */
   private static final Duration MAX_DELAY = Duration.ofDays(3_650);
 
@@ -104,10 +106,7 @@ final class RequestRules {
   Optional<Submission> checkOptions(JobRequest request) {
     JobOptions options = request.options();
     if (isTooLong(options.timeout())) {
-      return outOfRange(
-          "timeout",
-          "must be more than PT0S and at most %s, the grapevine.jobs.max-timeout of this peer"
-              .formatted(config.maxTimeout()));
+      return outOfRange("timeout", "must be more than PT0S and at most " + MAX_TIMEOUT_TEXT);
     }
     if (options.maxAttempts() != null && options.maxAttempts() > config.maxAttempts()) {
       return outOfRange(
@@ -117,10 +116,7 @@ final class RequestRules {
     }
 
     if (isTooLong(options.attemptTimeout())) {
-      return outOfRange(
-          "attemptTimeout",
-          "must be at most %s, the grapevine.jobs.max-timeout of this peer"
-              .formatted(config.maxTimeout()));
+      return outOfRange("attemptTimeout", "must be at most " + MAX_TIMEOUT_TEXT);
     }
     return checkScheduling(options).or(() -> checkUniqueKey(request));
   }
@@ -192,10 +188,7 @@ final class RequestRules {
           options.delay() == null ? "runAt" : "delay", "must be at most ten years ahead");
     }
     if (options.backoff() != null && isTooLong(options.backoff().max())) {
-      return outOfRange(
-          "backoff",
-          "must have delays of at most %s, the grapevine.jobs.max-timeout of this peer"
-              .formatted(config.maxTimeout()));
+      return outOfRange("backoff", "must have delays of at most " + MAX_TIMEOUT_TEXT);
     }
     if (options.predecessors().size() > JobOptions.MAX_PREDECESSORS) {
       return outOfRange(
@@ -289,7 +282,7 @@ final class RequestRules {
             .attemptTimeout(
                 wanted.attemptTimeout() == null
                     ? null
-                    : min(wanted.attemptTimeout(), config.maxTimeout()))
+                    : min(wanted.attemptTimeout(), JobOptions.MAX_TIMEOUT))
             .maxAttempts(
                 wanted.maxAttempts() == null
                     ? null
@@ -298,8 +291,8 @@ final class RequestRules {
                 wanted.backoff() == null
                     ? null
                     : new BackoffPolicy(
-                        min(wanted.backoff().initial(), config.maxTimeout()),
-                        min(wanted.backoff().max(), config.maxTimeout())))
+                        min(wanted.backoff().initial(), JobOptions.MAX_TIMEOUT),
+                        min(wanted.backoff().max(), JobOptions.MAX_TIMEOUT)))
             .build();
     return request.withOptions(OptionRules.withDefaults(request.options(), defaults));
   }
@@ -321,12 +314,9 @@ final class RequestRules {
     JobOptions options =
         asked.toBuilder()
             // Default to the maximum timeout, so that jobs in a backlog do not expire.
-            .timeout(requireNonNullElse(asked.timeout(), config.maxTimeout()))
+            .timeout(requireNonNullElse(asked.timeout(), JobOptions.MAX_TIMEOUT))
             .maxAttempts(attempts)
-            .attemptTimeout(
-                needsAttemptTimeout
-                    ? min(ATTEMPT_TIMEOUT, config.maxTimeout())
-                    : asked.attemptTimeout())
+            .attemptTimeout(needsAttemptTimeout ? ATTEMPT_TIMEOUT : asked.attemptTimeout())
             .runAt(runAt(asked))
             .delay(asked.delay() != null && asked.delay().isPositive() ? asked.delay() : null)
             .requirements(new Requirements(hard, asked.requirements().soft()))
@@ -341,8 +331,8 @@ final class RequestRules {
     return at != null && at.isAfter(now) ? at : null;
   }
 
-  private boolean isTooLong(@Nullable Duration timeout) {
-    return timeout != null && timeout.compareTo(config.maxTimeout()) > 0;
+  private static boolean isTooLong(@Nullable Duration timeout) {
+    return timeout != null && timeout.compareTo(JobOptions.MAX_TIMEOUT) > 0;
   }
 
   static Optional<Submission> outOfRange(String field, String detail) {

@@ -39,7 +39,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -164,12 +163,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
     Readiness readiness =
         runner.readiness(offer.type(), new Requirements(offer.requirements(), List.of()));
     withdrawIfUnable(offer.type());
-    handle(
-        new WorkerEvent.OfferReceived(
-            offer,
-            sample.cpu(),
-            sample.memory(),
-            RunningCode.addTo(readiness, config.attributes())));
+    handle(new WorkerEvent.OfferReceived(offer, sample.cpu(), sample.memory(), readiness));
   }
 
   void handle(WorkerEvent event) {
@@ -201,7 +195,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
     int limit = readiness.slots() == 0 ? Integer.MAX_VALUE : readiness.slots();
     if (limit < Objects.requireNonNullElse(slotLimits.put(type, limit), limit)
         || readiness.isFault()) {
-      handle(new WorkerEvent.BidsWithdrawn(Set.of(type)));
+      handle(new WorkerEvent.BidsWithdrawn(type));
     }
   }
 
@@ -340,7 +334,8 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
 
   private void start(WorkerEffect.StartRun start) {
     runs.put(start.assignment(), start.type());
-    RunningCode.version(config.attributes()).ifPresent(it -> network.runs(start.assignment(), it));
+    Optional.ofNullable(RunningCode.of(config.attributes()).version())
+        .ifPresent(it -> network.runs(start.assignment(), it));
     LOG.debug("Starting attempt {} of type {}", start.assignment(), start.type());
     try {
       runner.start(start, this);

@@ -2,18 +2,16 @@ package io.grapevine.coordination.store;
 
 import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
-import io.grapevine.job.JobOptions;
-import io.grapevine.job.ReaderName;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
+import io.grapevine.job.selection.ChoiceReason;
 import io.grapevine.job.selection.ReservationId;
 import io.grapevine.libp2p.peer.PeerId;
 import java.lang.reflect.Method;
@@ -33,7 +31,6 @@ import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.SerializationContext;
 import tools.jackson.databind.ValueDeserializer;
 import tools.jackson.databind.ValueSerializer;
-import tools.jackson.databind.annotation.JsonDeserialize;
 import tools.jackson.databind.annotation.JsonSerialize;
 import tools.jackson.databind.cfg.DateTimeFeature;
 import tools.jackson.databind.exc.InvalidTypeIdException;
@@ -122,6 +119,7 @@ public final class EventCodec {
         Bytes.class,
         bytes -> Base64.getEncoder().encodeToString(bytes.array()),
         text -> Bytes.wrap(Base64.getDecoder().decode(text)));
+    text(texts, ChoiceReason.class, ChoiceReason::name, EventCodec::choice);
     text(texts, AttemptId.class, AttemptId::toString, EventCodec::attempt);
     text(
         texts,
@@ -137,7 +135,6 @@ public final class EventCodec {
         .addModule(texts)
         .addMixIn(JobEvent.class, Tagged.class)
         .addMixIn(Receipt.class, Unsigned.class)
-        .addMixIn(JobOptions.class, WithLocalReaders.class)
         .registerSubtypes(
             new NamedType(JobEvent.Submitted.class, "SUBMITTED"),
             new NamedType(JobEvent.Released.class, "RELEASED"),
@@ -186,28 +183,9 @@ public final class EventCodec {
     }
   }
 
-  /**
-   * Drops stored readers that are clients of other peers, which earlier builds allowed. Merely
-   * ignoring their {@code peer} property would let a local client with the same name read the job.
-   */
-  private interface WithLocalReaders {
-    @SuppressWarnings("unused") // Jackson copies the annotation to the record.
-    @JsonProperty // Without it, Jackson discards the hidden accessor with its converter.
-    @JsonDeserialize(converter = LocalReaders.class)
-    List<ReaderName> readers();
-  }
-
-  private record StoredReader(String name, @Nullable String peer) {}
-
-  private static final class LocalReaders
-      extends StdConverter<List<StoredReader>, List<ReaderName>> {
-    @Override
-    public List<ReaderName> convert(List<StoredReader> stored) {
-      return stored.stream()
-          .filter(reader -> reader.peer() == null)
-          .map(reader -> new ReaderName(reader.name()))
-          .toList();
-    }
+  /** Awards of earlier builds can have the reason {@code PREFERRED}, which is read as no reason. */
+  private static @Nullable ChoiceReason choice(String text) {
+    return text.equals("PREFERRED") ? null : ChoiceReason.valueOf(text);
   }
 
   private static PeerId peer(String text) {
@@ -232,7 +210,10 @@ public final class EventCodec {
   }
 
   private static <T> void text(
-      SimpleModule module, Class<T> type, Function<T, String> print, Function<String, T> parse) {
+      SimpleModule module,
+      Class<T> type,
+      Function<T, String> print,
+      Function<String, @Nullable T> parse) {
     module.addSerializer(type, new TextWriter<>(print));
     module.addDeserializer(type, new TextReader<>(parse));
   }
@@ -251,14 +232,14 @@ public final class EventCodec {
   }
 
   private static final class TextReader<T> extends ValueDeserializer<T> {
-    private final Function<String, T> parse;
+    private final Function<String, @Nullable T> parse;
 
-    TextReader(Function<String, T> parse) {
+    TextReader(Function<String, @Nullable T> parse) {
       this.parse = parse;
     }
 
     @Override
-    public T deserialize(JsonParser in, DeserializationContext context) {
+    public @Nullable T deserialize(JsonParser in, DeserializationContext context) {
       String text = in.getString();
       try {
         return parse.apply(text);

@@ -56,9 +56,6 @@ public interface JobReader {
   /** Gives access to the jobs that other requesters run on this store. */
   SharedStore shared();
 
-  /** Returns up to 100 unfinished jobs and batches that this requester is responsible for. */
-  List<JobId> open();
-
   /** The total size of a client's payloads and results that retention may not delete yet. */
   long bytesStoredBy(String client);
 

@@ -10,6 +10,7 @@ import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobOptionsBuilder;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.ListTypes;
 import io.grapevine.job.OptionRules;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -159,6 +160,9 @@ public record Retries(JobReader store, CoordinationService service) {
         job.parent() == null,
         "The job is a child of %s. Retry the parent instead, which reuses the children that have succeeded."
             .formatted(job.parent()));
+    require(
+        !job.payload().mediaType().equals(ListTypes.COMMON_ITEMS),
+        "Batches no longer support common members. Submit the failed items as a new batch.");
     Content payload =
         store
             .payload(job.id())

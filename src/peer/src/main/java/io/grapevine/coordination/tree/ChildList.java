@@ -2,7 +2,6 @@ package io.grapevine.coordination.tree;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.grapevine.job.BackoffPolicy;
-import io.grapevine.job.CommonMembers;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.FileEntry;
@@ -90,7 +89,6 @@ public final class ChildList {
   private final Content list;
   private final WorkType defaultType;
   private final InputStream in;
-  private final byte @Nullable [] common;
   private long offset;
   private int allFiles;
 
@@ -143,7 +141,6 @@ public final class ChildList {
     this.list = list;
     this.defaultType = defaultType;
     this.in = new BufferedInputStream(list.bytes().stream());
-    this.common = list.mediaType().equals(ListTypes.COMMON_ITEMS) ? readLine() : null;
     skip(Math.max(0, from - offset));
   }
 
@@ -159,10 +156,7 @@ public final class ChildList {
       return null;
     }
     if (!ListTypes.isChildren(list.mediaType())) {
-      return new Child(
-          defaultType,
-          Content.of(Content.JSON, common == null ? line : CommonMembers.join(common, line)),
-          JobOptions.DEFAULTS);
+      return new Child(defaultType, Content.of(Content.JSON, line), JobOptions.DEFAULTS);
     }
     try {
       Line entry = JSON.readValue(line, Line.class);

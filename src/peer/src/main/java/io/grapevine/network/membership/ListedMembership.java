@@ -159,7 +159,6 @@ abstract sealed class ListedMembership implements Membership
           }
         });
     exchange.register();
-    host.register(LeaveProtocol.binding(this));
   }
 
   NetworkState state() {
@@ -339,8 +338,6 @@ abstract sealed class ListedMembership implements Membership
     requireAmong(administrators, "Only an administrator can remove a machine.");
     requireOwnEntry(peer, list);
     if (list.isRemoved(peer)) {
-      // Do not record a second removal. A removed machine stays connected briefly, and could
-      // otherwise fill the list by repeatedly asking to leave.
       return;
     }
     // Revoke all open invitations, because the removed machine may hold one.

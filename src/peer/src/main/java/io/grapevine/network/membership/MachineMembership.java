@@ -14,7 +14,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -109,33 +108,5 @@ final class MachineMembership extends ListedMembership {
     }
     boolean isOne = list.administrators().contains(peer);
     commit(state().withList(isOne ? list : list.appoint(identity, peer, random())));
-  }
-
-  @Override
-  public void leave() throws MembershipException {
-
-    if (state().poolProof() != null) {
-      throw new MembershipException(
-          "A machine in a pool does not need to leave. Stop it, and the other machines will forget"
-              + " it.");
-    }
-    List<PeerId> senior =
-        administrators().stream().takeWhile(peer -> !peer.equals(identity.peerId())).toList();
-    if (senior.isEmpty()) {
-      throw new MembershipException("The first machine cannot leave its network. Stop it instead.");
-    }
-    Host host = hosts.first();
-    PeerId administrator = senior.stream().filter(host::isConnected).findFirst().orElse(null);
-    if (administrator == null) {
-      throw new MembershipException(
-          "No administrator that can remove this machine is online. Start %s, then try again."
-              .formatted(senior.stream().map(this::label).collect(Collectors.joining(" or "))));
-    }
-    // The removal itself may close the connection before the confirmation arrives.
-    if (!LeaveProtocol.request(host, administrator) && !isRemoved()) {
-      throw new MembershipException(
-          "%s did not confirm the removal. Check its log, then try again."
-              .formatted(label(administrator)));
-    }
   }
 }

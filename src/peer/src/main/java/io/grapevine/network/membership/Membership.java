@@ -9,7 +9,6 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pnet.PreSharedKey;
 import io.grapevine.libp2p.pnet.PrivateNetwork;
 import io.grapevine.membership.MemberList;
-import io.grapevine.membership.MembershipException;
 import io.grapevine.membership.NetworkMembers;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -147,12 +146,5 @@ public sealed interface Membership extends PrivateNetwork, NetworkMembers
   @Override
   default boolean admits(PeerId peer, PreSharedKey key) {
     return isMember(peer);
-  }
-
-  @Override
-  default void leave() throws MembershipException {
-    throw new MembershipException(
-        "This peer's network has no list of members, so the peer cannot leave it. Stop the peer"
-            + " instead.");
   }
 }

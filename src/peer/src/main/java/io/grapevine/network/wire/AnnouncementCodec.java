@@ -14,6 +14,7 @@ import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -53,8 +54,9 @@ public final class AnnouncementCodec {
             .setName(announcement.name())
             .addAllCapabilities(announcement.capabilities())
             .setIntervalMs(WireFields.millis(announcement.interval()))
-            .setPausedMs(WireFields.millis(announcement.pausedFor(), 0))
             .setVersion(WellFormedText.shortened(announcement.version(), MAX_VERSION_LENGTH));
+    Optional.ofNullable(announcement.code().version()).ifPresent(message::setCodeVersion);
+    Optional.ofNullable(announcement.code().reloadFailure()).ifPresent(message::setReloadFailure);
     announcement.workTypes().stream()
         .limit(MAX_WORK_TYPES)
         .forEach(type -> message.addWorkTypes(type.name()));
@@ -111,13 +113,25 @@ public final class AnnouncementCodec {
             version,
             attributes(message),
             Duration.ofMillis(Integer.toUnsignedLong(message.getIntervalMs())),
-            WireFields.duration(message.getPausedMs(), 0),
+            code(message),
             message.getCapabilitiesList().stream()
                 .limit(MAX_CAPABILITIES)
                 .filter(Announcement::isName)
                 .toList(),
             obstacles(message.getObstaclesMap())),
         peerRecord(message.getPeerRecord(), author));
+  }
+
+  private static Announcement.Code code(io.grapevine.network.wire.Announcement message)
+      throws MalformedException {
+    int limit = Attributes.MAX_VALUE_LENGTH;
+    return new Announcement.Code(
+        message.hasCodeVersion()
+            ? WireFields.text(message.getCodeVersion(), limit, "code_version")
+            : null,
+        message.hasReloadFailure()
+            ? WireFields.text(message.getReloadFailure(), limit, "reload_failure")
+            : null);
   }
 
   private static Map<WorkType, String> obstacles(Map<String, String> sent)

@@ -23,6 +23,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.ListTypes;
 import io.grapevine.job.OptionRules;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Receipt;
@@ -234,6 +235,11 @@ final class ParentStep {
     try {
       if (isStalled) {
         state.askedToStop(StalledTrees.NO_SPACE, isRetry(), true);
+      }
+      if (spec.payload().mediaType().equals(ListTypes.COMMON_ITEMS) && state.stop() == null) {
+        throw new RefusedException(
+            "batches no longer support common members, so submit the unfinished items as a new"
+                + " batch");
       }
       advance();
     } catch (RefusedException refused) {

@@ -604,11 +604,6 @@ public final class SqlJobStore implements JobStore {
   }
 
   @Override
-  public List<JobId> open() {
-    return read(() -> tables.open(!backend.isShared()));
-  }
-
-  @Override
   public StoredQueue queue() {
     return backend.counts;
   }

@@ -33,7 +33,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -53,9 +52,6 @@ public final class HandlerRunner implements JobRunner {
       Failure.transientFailure(FailureCode.CANCELLED, "the run was cancelled");
   private static final Failure SHUTTING_DOWN =
       Failure.transientFailure(FailureCode.WORK_FAILED, "the worker is shutting down");
-
-  private static final Failure PAUSED =
-      Failure.transientFailure(FailureCode.WORKER_STOPPING, "The owner has paused this machine.");
 
   private static final Failure AWAITS_SPACE =
       Failure.transientFailure(
@@ -86,9 +82,6 @@ public final class HandlerRunner implements JobRunner {
   private final RunnerConfig config;
   private final Availability availability;
   private final OwnResults ownResults;
-
-  /** Generation counter for pauses, so that a timer from an earlier pause does not evict a job. */
-  private final AtomicInteger pauses = new AtomicInteger();
 
   private final JobTracing tracing;
   private final ScheduledExecutorService timer = timer();
@@ -192,31 +185,6 @@ public final class HandlerRunner implements JobRunner {
     availability.setStarting(isStarting);
   }
 
-  @Override
-  public Duration pausedFor() {
-    return availability.pause().left();
-  }
-
-  @Override
-  public synchronized void pause(Duration length, Duration grace) throws IOException {
-    if (pausedFor().isZero()) {
-      pauses.incrementAndGet();
-    }
-    availability.pause().set(length);
-    runs.values().forEach(run -> evict(run, grace));
-  }
-
-  private void evict(HandlerRun run, Duration grace) {
-    int pause = pauses.get();
-    run.schedule(
-        () -> {
-          if (pausedFor().isPositive() && pauses.get() == pause) {
-            timeOut(run, PAUSED);
-          }
-        },
-        grace);
-  }
-
   /** Returns the number of runs in progress. */
   int running() {
     return runs.size();
@@ -235,23 +203,16 @@ public final class HandlerRunner implements JobRunner {
     if (runs.putIfAbsent(assignment, run) != null) {
       throw new IllegalStateException(assignment + " is already running");
     }
-    run.schedule(
-        () ->
-            timeOut(
-                run,
-                Failure.transientFailure(
-                    FailureCode.DEADLINE_EXCEEDED, "the run did not finish within " + limit)),
-        limit);
-    if (pausedFor().isPositive()) {
-      // The run was awarded just before the pause.
-      evict(run, config.stopGrace());
-    }
+    run.schedule(() -> timeOut(run, limit), limit);
     boolean needsNew =
         closed || catalog.handler(run.type()).map(WorkHandler::needsNewThread).orElse(true);
     (needsNew ? threads : reusedThreads).execute(() -> carryOut(run));
   }
 
-  private void timeOut(HandlerRun run, Failure reason) {
+  private void timeOut(HandlerRun run, Duration limit) {
+    Failure reason =
+        Failure.transientFailure(
+            FailureCode.DEADLINE_EXCEEDED, "the run did not finish within " + limit);
     if (run.timeOut(new RunResult.Failed(reason))) {
       run.schedule(run::reportIfOverdue, OVERDUE);
       run.schedule(() -> countAsStuck(run), config.stopGrace());

@@ -74,13 +74,10 @@ class AnnouncerTest {
     Announcer announcer =
         new Announcer(
             () ->
-                JobSamples.announcement(
-                    CoordinationSamples.SELF,
-                    "",
-                    new TreeSet<>(),
-                    null,
-                    "1",
-                    Attributes.of(Map.of("code-version", second[0] < 5 ? "v1" : "v2"))),
+                JobSamples.withCode(
+                    JobSamples.announcement(
+                        CoordinationSamples.SELF, "", new TreeSet<>(), null, "1", Attributes.NONE),
+                    new Announcement.Code(second[0] < 5 ? "v1" : "v2", null)),
             _ -> seconds.add(second[0]),
             CoordinationSamples.T0);
 
@@ -106,7 +103,7 @@ class AnnouncerTest {
                     "1",
                     Attributes.NONE,
                     intervalAt.apply(second[0]),
-                    Duration.ZERO,
+                    Announcement.Code.NONE,
                     List.of(),
                     Map.of()),
             _ -> seconds.add(second[0]),

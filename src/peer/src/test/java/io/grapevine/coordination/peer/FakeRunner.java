@@ -27,8 +27,6 @@ final class FakeRunner implements JobRunner {
 
   volatile Readiness readiness = Readiness.READY;
 
-  private volatile Duration pausedFor = Duration.ZERO;
-
   record Run(Assignment assignment, Content payload, RunListener listener) {
     void complete(Content result) {
       listener.completed(
@@ -59,16 +57,6 @@ final class FakeRunner implements JobRunner {
   @Override
   public Readiness readiness(WorkType type, Requirements wanted) {
     return readiness;
-  }
-
-  @Override
-  public void pause(Duration length, Duration grace) {
-    pausedFor = length;
-  }
-
-  @Override
-  public Duration pausedFor() {
-    return pausedFor;
   }
 
   @Override

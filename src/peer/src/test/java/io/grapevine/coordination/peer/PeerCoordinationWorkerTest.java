@@ -47,7 +47,6 @@ import io.grapevine.worker.Assignment;
 import io.grapevine.worker.StoredResult;
 import io.grapevine.worker.WorkerEffect;
 import io.grapevine.worker.WorkerEvent;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -339,21 +338,6 @@ class PeerCoordinationWorkerTest {
 
     tell(award(new Assignment(REQUESTER, ATTEMPT, bid.reservation())));
 
-    assertThat(bench.network.sent(WorkerEffect.DeclineAward.class).reason())
-        .isEqualTo(DeclineReason.NO_CAPACITY);
-  }
-
-  @Test
-  void workerThatIsPausedAfterItsBidAnnouncesThePauseAndDeclinesTheAward() throws IOException {
-    Duration length = Duration.ofHours(1);
-    bench.network.events().offerHeard(offer());
-    Bid bid = bench.network.sent(Bid.class);
-
-    assertThat(bench.peer.pause(length)).as("running jobs").isZero();
-
-    assertThat(bench.network.all())
-        .anyMatch(sent -> sent instanceof Announcement it && it.pausedFor().equals(length));
-    tell(award(new Assignment(REQUESTER, ATTEMPT, bid.reservation())));
     assertThat(bench.network.sent(WorkerEffect.DeclineAward.class).reason())
         .isEqualTo(DeclineReason.NO_CAPACITY);
   }

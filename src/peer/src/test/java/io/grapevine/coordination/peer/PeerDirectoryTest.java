@@ -125,7 +125,7 @@ class PeerDirectoryTest {
         "1",
         Attributes.NONE,
         interval,
-        Duration.ZERO,
+        Announcement.Code.NONE,
         List.of(),
         Map.of());
   }

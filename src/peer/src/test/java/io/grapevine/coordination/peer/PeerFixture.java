@@ -75,7 +75,7 @@ final class PeerFixture implements AutoCloseable {
                     .config(),
                 runner)
             .bounds(bounds)
-            .probe(() -> new LoadProbe.Sample(0.5, 0, 0.5))
+            .probe(() -> new LoadProbe.Sample(0.5, 0.5))
             .random(Randomised.ofSeed(1));
     peer = PeerCoordination.start(change.apply(setup).build());
   }
@@ -93,7 +93,6 @@ final class PeerFixture implements AutoCloseable {
     CoordinationConfig d = PeerSettings.coordination();
     JobQueueLimits q = d.queue();
     return new CoordinationConfig(
-        d.maxTimeout(),
         d.maxAttempts(),
         d.policy(),
         dialTimeout,

@@ -133,7 +133,7 @@ class RequestRulesTest {
   void missingOptionsGetTheirDefaults() {
     JobSpec spec = admission.spec(CoordinationSamples.request("x"), JobSamples.job(1));
 
-    assertThat(spec.timeout()).isEqualTo(CONFIG.maxTimeout());
+    assertThat(spec.timeout()).isEqualTo(JobOptions.MAX_TIMEOUT);
     assertThat(spec.maxAttempts()).isEqualTo(CONFIG.defaultAttempts());
   }
 
@@ -170,7 +170,7 @@ class RequestRulesTest {
   /** The items of a batch and the retry of a job inherit these options, and are checked again. */
   @Test
   void defaultsOfAHandlerStayWithinTheLimitsOfThePeer() {
-    Duration tooLong = CONFIG.maxTimeout().plusDays(1);
+    Duration tooLong = JobOptions.MAX_TIMEOUT.plusDays(1);
     JobOptionsBuilder declared =
         JobOptions.builder()
             .maxAttempts(CONFIG.maxAttempts() + 1)
@@ -195,7 +195,8 @@ class RequestRulesTest {
   void defaultTimeoutIsTheLongestForABatch() {
     Content items = Content.of(ListTypes.ITEMS, "1\n".getBytes(UTF_8));
     JobRequest batch = new JobRequest(JobSamples.ECHO, items, JobOptions.DEFAULTS, "", null);
-    assertThat(admission.spec(batch, JobSamples.job(1)).timeout()).isEqualTo(CONFIG.maxTimeout());
+    assertThat(admission.spec(batch, JobSamples.job(1)).timeout())
+        .isEqualTo(JobOptions.MAX_TIMEOUT);
   }
 
   @Test
@@ -217,7 +218,8 @@ class RequestRulesTest {
     assertThat(error(JobOptions.builder().runAt(Instant.MAX), 1)).startsWith("runAt must ");
     assertThat(error(JobOptions.builder().delay(day.multipliedBy(4_000)), 1))
         .startsWith("delay must ");
-    assertThat(error(JobOptions.builder().backoff(new BackoffPolicy(day, day)), 1))
+    Duration tooLong = JobOptions.MAX_TIMEOUT.plus(day);
+    assertThat(error(JobOptions.builder().backoff(new BackoffPolicy(day, tooLong)), 1))
         .startsWith("backoff must ");
   }
 
@@ -228,7 +230,7 @@ class RequestRulesTest {
 
   @Test
   void valuesAtTheLimitAreAcceptedAndAboveItRefused() {
-    Duration time = CONFIG.maxTimeout();
+    Duration time = JobOptions.MAX_TIMEOUT;
 
     JobOptions most =
         JobOptions.builder()

@@ -1178,7 +1178,7 @@ abstract class ScheduledJobsContract {
   /** The limits of time are so long that no jump of the clock ends an attempt. */
   private static CoordinationConfig bounds(JobQueueLimits memory, StoreLimits limits) {
     return new CoordinationConfig(
-        YEAR, 25, SelectionPolicy.SOONEST, YEAR, YEAR, memory, limits, 1_000, Duration.ZERO);
+        25, SelectionPolicy.SOONEST, YEAR, YEAR, memory, limits, 1_000, Duration.ZERO);
   }
 
   /**

@@ -21,10 +21,8 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
-import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
-import io.grapevine.job.ReaderName;
 import io.grapevine.job.data.Digest;
 import io.grapevine.testing.CoordinationSamples;
 import io.grapevine.testing.JobSamples;
@@ -195,20 +193,18 @@ public abstract class JobStoreContract {
   }
 
   @Test
-  void pageOfAClientIsFullOfItsOwnJobsAndThoseThatNameIt() {
+  void pageOfAClientIsFullOfItsOwnJobs() {
     store.admit(submittedBy(1, "ada"), null, null).join();
-    store.admit(submittedBy(2, "ben", new ReaderName("ada")), null, null).join();
-    store.admit(submittedBy(3, "ben", new ReaderName("adam")), null, null).join();
+    store.admit(submittedBy(2, "ada"), null, null).join();
+    store.admit(submittedBy(3, "adam"), null, null).join();
     store.admit(submittedBy(4, "ben"), null, null).join();
-
     assertThat(ids(store.list(ofClient("ada")))).containsExactly(job(2), job(1));
   }
 
-  protected static JobEvent.Submitted submittedBy(
-      int number, String client, ReaderName... readers) {
+  protected static JobEvent.Submitted submittedBy(int number, String client) {
     JobSpec plain = submitted(number).spec();
-    JobOptions options = plain.options().toBuilder().readers(List.of(readers)).build();
-    JobSpec spec = new JobSpec(plain.id(), plain.type(), plain.payload(), options, null, client);
+    JobSpec spec =
+        new JobSpec(plain.id(), plain.type(), plain.payload(), plain.options(), null, client);
     return new JobEvent.Submitted(spec.id(), CoordinationSamples.T0, spec, SELF);
   }
 

@@ -64,13 +64,6 @@ class ChildListTest {
   }
 
   @Test
-  void commonMembersReachTheItemsAfterAnOffset() throws IOException {
-    assertThat(read(content(ListTypes.COMMON_ITEMS, "{'a':1}\n{'b':2}\n{}\n")))
-        .extracting(Child::payload)
-        .containsExactly(content(Content.JSON, "{'a':1,'b':2}"), content(Content.JSON, "{'a':1}"));
-  }
-
-  @Test
   void childCannotBeABatchWhoseItemsWouldGoUnchecked() throws IOException {
     Content list =
         content(

@@ -199,24 +199,6 @@ class MembershipTest {
   }
 
   @Test
-  void memberLeavesOnlyWhileAnAdministratorIsConnected() throws Exception {
-    Machine anna = founder();
-    Machine bert = invited("bert", anna);
-    assertThatThrownBy(bert.membership::leave).hasMessageContaining("Start anna");
-
-    bert.connect(anna);
-    bert.membership.leave();
-
-    assertThat(anna.membership.members()).containsExactly(anna.id());
-    await().atMost(SOON).until(bert.membership::isRemoved);
-  }
-
-  @Test
-  void firstMachineCannotLeave() throws Exception {
-    assertThatThrownBy(founder().membership::leave).hasMessageContaining("first machine");
-  }
-
-  @Test
   void removedMachineComesBackByANewInvitation() throws Exception {
     Machine anna = founder();
     Machine bert = invited("bert", anna);
@@ -639,7 +621,6 @@ class MembershipTest {
       assertThat(other.membership.rightsOf(first.id())).contains(Rights.FULL);
       assertThat(list(other).statements()).hasSize(1).isEqualTo(list(first).statements());
       assertThatThrownBy(() -> first.membership.remove(other.id())).hasMessageContaining("Stop it");
-      assertThatThrownBy(other.membership::leave).hasMessageContaining("Stop the peer");
       other.host.close();
     }
   }

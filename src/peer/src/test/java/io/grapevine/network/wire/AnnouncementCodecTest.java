@@ -13,7 +13,6 @@ import io.grapevine.libp2p.identity.PeerRecord;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.testing.JobSamples;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -58,7 +57,7 @@ class AnnouncementCodecTest {
             "1",
             Attributes.of(attributes),
             Announcement.MIN_INTERVAL,
-            Duration.ZERO,
+            Announcement.Code.NONE,
             List.of(),
             obstacles);
 

@@ -348,7 +348,7 @@ class ProtocolVectorsTest {
             "0.1.0",
             attributes,
             Duration.ofSeconds(20),
-            Duration.ofMinutes(1),
+            new Announcement.Code("1.4.2", "SyntaxError"),
             List.of(Announcement.LEDGER),
             Map.of(new WorkType("print"), "no paper"));
     PeerRecord record =

@@ -266,7 +266,9 @@ public final class RandomValues {
         text(64),
         attributes(),
         Duration.ofSeconds(random.nextInt(10, 1_800)),
-        Duration.ofHours(types.isEmpty() ? 2 : 0),
+        types.isEmpty()
+            ? Announcement.Code.NONE
+            : new Announcement.Code("v1", types.size() > 1 ? "SyntaxError" : null),
         types.isEmpty() ? List.of() : List.of("groups", "not-invented-yet"),
         Map.of());
   }

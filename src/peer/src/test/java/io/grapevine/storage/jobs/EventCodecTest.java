@@ -27,7 +27,6 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Priority;
 import io.grapevine.job.Progress;
-import io.grapevine.job.ReaderName;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
@@ -41,7 +40,6 @@ import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.job.selection.ReservationId;
 import io.grapevine.job.selection.ScoredBid;
-import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.storage.sql.StoreException;
 import io.grapevine.testing.CoordinationSamples;
 import io.grapevine.testing.Fixtures;
@@ -83,9 +81,9 @@ class EventCodecTest {
 
   @Test
   void storedEventsOfTheSecondSchemaAreDecoded() throws Exception {
-    JobOptions options =
-        JobSamples.OPTIONS.toBuilder().readers(List.of(new ReaderName("ben"))).build();
-    JobSpec shared = new JobSpec(job(7), JobSamples.ECHO, spec().payload(), options, null, "ada");
+    // The stored job also has the removed option readers.
+    JobSpec job =
+        new JobSpec(job(7), JobSamples.ECHO, spec().payload(), JobSamples.OPTIONS, null, "ada");
     Failure noRoom =
         Failure.transientFailure(
             FailureCode.DEFERRED,
@@ -93,7 +91,7 @@ class EventCodecTest {
                 + " released, deleted or an hour old");
     List<JobEvent> events =
         List.of(
-            new JobEvent.Submitted(job(7), START, shared, peer(1)),
+            new JobEvent.Submitted(job(7), START, job, peer(1)),
             new JobEvent.AttemptEnded(
                 job(7), START, ATTEMPT, AttemptEnd.HANDED_BACK, "no room", noRoom));
 
@@ -248,7 +246,6 @@ class EventCodecTest {
             .maxAttempts(4)
             .delivery(Delivery.AT_MOST_ONCE)
             .requirements(new Requirements(List.of(hard), List.of(soft)))
-            .policy(SelectionPolicy.FAIR)
             .priority(Priority.HIGH)
             .attemptTimeout(Duration.ofSeconds(5))
             .workers(Set.of(peer(5), peer(6)))

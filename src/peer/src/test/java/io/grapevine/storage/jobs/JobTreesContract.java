@@ -32,7 +32,6 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.ListTypes;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Priority;
-import io.grapevine.job.ReaderName;
 import io.grapevine.job.WaitReason.Cause;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Bytes;
@@ -398,7 +397,7 @@ abstract class JobTreesContract {
   }
 
   @Test
-  void childInheritsClientPriorityReadersAndWorkersButNoRequirements() {
+  void childInheritsClientPriorityAndWorkersButNoRequirements() {
     tend();
     JobId parent =
         submit(
@@ -407,7 +406,6 @@ abstract class JobTreesContract {
                 echoes(1),
                 JobOptions.builder()
                     .priority(Priority.LOW)
-                    .readers(List.of(new ReaderName("bob")))
                     .workers(Set.of(peer.id()))
                     .requirements(softRequirement())));
     assertResult(parent, "[1]");
@@ -415,7 +413,6 @@ abstract class JobTreesContract {
     JobSpec child = children(parent).getFirst().spec();
     assertThat(child.client()).isEqualTo("ada");
     assertThat(child.options().priority()).isEqualTo(Priority.LOW);
-    assertThat(child.options().readers()).isEqualTo(job(parent).spec().options().readers());
     assertThat(child.options().workers()).containsExactly(peer.id());
     assertThat(child.options().requirements()).isEqualTo(Requirements.NONE);
   }
@@ -739,7 +736,6 @@ abstract class JobTreesContract {
             new StoredQueue.Size(1_000_000, 1L << 30), new StoredQueue.Size(jobs, bytes), 10_000);
     bounds =
         new CoordinationConfig(
-            bounds.maxTimeout(),
             bounds.maxAttempts(),
             bounds.policy(),
             bounds.dialTimeout(),

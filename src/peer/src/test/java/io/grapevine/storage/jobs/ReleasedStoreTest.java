@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.directory.WorkCatalog;
@@ -13,7 +12,6 @@ import io.grapevine.coordination.queue.Queues;
 import io.grapevine.coordination.queue.Queues.Earnings;
 import io.grapevine.coordination.schedule.Cron;
 import io.grapevine.coordination.schedule.Schedule;
-import io.grapevine.coordination.store.EventCodec;
 import io.grapevine.coordination.tree.Child;
 import io.grapevine.coordination.tree.ChildList;
 import io.grapevine.coordination.tree.ChildPolicy;
@@ -32,7 +30,6 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.ListTypes;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Priority;
-import io.grapevine.job.ReaderName;
 import io.grapevine.job.data.Blob;
 import io.grapevine.job.data.Digest;
 import io.grapevine.job.selection.Comparison;
@@ -93,14 +90,13 @@ class ReleasedStoreTest {
   private static final String LOGO = "\0".repeat(StoreDump.ZERO_RUN) + "logo";
 
   private final int schema;
-  private final String dump;
 
   private final String url;
 
   ReleasedStoreTest(String file, int schema, @TempDir Path recording, @TempDir Path folder)
       throws Exception {
     this.schema = schema;
-    dump = Fixtures.read(DUMPS.resolve(file), () -> record(recording));
+    String dump = Fixtures.read(DUMPS.resolve(file), () -> record(recording));
     StoreDump.restore(dump, folder);
     url = StoreDump.url(folder);
   }
@@ -138,16 +134,17 @@ class ReleasedStoreTest {
   void idempotencyKeyRecallsItsJobOnlyForAnIdenticalRequest() {
     try (Database database = Database.open(DatabaseConfig.of(url));
         SqlJobStore store = open(database)) {
-      // The first store's request named a reader of another peer, which no request can do any more.
+      // The recorded requests had the option readers, which no request can have any more.
       var recorded =
-          schema > 1
-              ? order(3).key().orElseThrow()
-              : new JobRequest.Key(
-                  order(3).key().orElseThrow().value(),
-                  new Digest("5427634f7f7e42d36e981c06f5834139593183fd322d030c641ca5e55431e542"));
-      assertThat(store.recall(recorded, id -> spec(order(3), id)).orElseThrow())
+          new JobRequest.Key(
+              order().key().orElseThrow().value(),
+              new Digest(
+                  schema == 1
+                      ? "5427634f7f7e42d36e981c06f5834139593183fd322d030c641ca5e55431e542"
+                      : "3254dffd7fb3f62a8b2efcd4276f888f85673fec95099b54369fe427ec6406b5"));
+      assertThat(store.recall(recorded, id -> spec(order(), id)).orElseThrow())
           .isEqualTo(new Submission.Repeated(store.find(JobSamples.job(6)).orElseThrow()));
-      assertThat(recall(store, order(4))).isEqualTo(new Submission.KeyConflict(JobSamples.job(6)));
+      assertThat(recall(store, order())).isEqualTo(new Submission.KeyConflict(JobSamples.job(6)));
     }
   }
 
@@ -174,45 +171,6 @@ class ReleasedStoreTest {
       assertThat(store.isCancelledByPredecessor(JobSamples.job(5))).isFalse();
       assertThat(store.isCancelledByPredecessor(JobSamples.job(6))).isTrue();
     }
-  }
-
-  @Test
-  void readerOfAnotherPeerIsDroppedAndLocalReadersStay() throws SQLException {
-    String subject = "oidc:ben@12" + "x".repeat(46) + ".com";
-    try (var old = DriverManager.getConnection(url);
-        var insert =
-            old.prepareStatement("INSERT INTO job_readers SELECT job, ? FROM job_readers")) {
-      insert.setString(1, subject);
-      insert.executeUpdate();
-    }
-    try (Database database = Database.open(DatabaseConfig.of(url));
-        SqlJobStore store = open(database)) {
-      JobSpec job = store.find(JobSamples.job(6)).orElseThrow().spec();
-
-      // In the first store, ben is a client of another peer.
-      assertThat(Caller.named("ben").mayUse(job)).isEqualTo(schema > 1);
-      assertThat(
-              TestSql.reads(database)
-                  .sql("SELECT client FROM job_readers")
-                  .query(String.class)
-                  .list())
-          .hasSameElementsAs(schema == 1 ? List.of(subject) : List.of(subject, "ben"));
-    }
-  }
-
-  /** Schedules and the outbox store their jobs as such events, too. */
-  @Test
-  void storedSubmissionKeepsOnlyItsLocalReaders() {
-    JobEvent event = submitted(spec(order(3), JobSamples.job(6)));
-    String local = "{\"name\":\"ben\"}";
-    String remote = "{\"name\":\"eve\",\"peer\":\"%s\"}".formatted(JobSamples.peer(7));
-    String stored = EventCodec.encode(event);
-
-    assertThat(stored).contains("\"readers\":[" + local + "]");
-    assertThat(dump)
-        .contains(schema > 1 ? stored : stored.replace(local, remote.replace("eve", "ben")));
-    assertThat(EventCodec.encode(EventCodec.decode(stored.replace(local, remote + "," + local))))
-        .isEqualTo(stored);
   }
 
   @Test
@@ -296,16 +254,15 @@ class ReleasedStoreTest {
   }
 
   /** A request with options of many kinds, since each of them is a part of its fingerprint. */
-  private static JobRequest order(int maxAttempts) {
+  private static JobRequest order() {
     JobOptions options =
         JobOptions.builder()
             .timeout(Duration.ofHours(1))
-            .maxAttempts(maxAttempts)
+            .maxAttempts(3)
             .labels(Map.of("team", "search"))
             .priority(Priority.HIGH)
             .backoff(new BackoffPolicy(Duration.ofSeconds(1), Duration.ofMinutes(1)))
             .workers(Set.of(JobSamples.peer(6)))
-            .readers(List.of(new ReaderName("ben")))
             .requirements(
                 new Requirements(
                     List.of(new Requirement("zone", Comparison.EQUALS, "eu")), List.of()))
@@ -434,7 +391,7 @@ class ReleasedStoreTest {
       for (JobEvent event : StoredJobs.success(1, RESULT)) {
         store.append(event, event instanceof JobEvent.Concluded ? RESULT : null).join();
       }
-      JobRequest order = order(3);
+      JobRequest order = order();
       store
           .admit(submitted(spec(order, JobSamples.job(6))), order.key().orElseThrow(), null)
           .join();

@@ -129,7 +129,6 @@ final class SmallDiskWorld implements AutoCloseable {
     CoordinationConfig usual = PeerSettings.coordination();
     CoordinationConfig bounds =
         new CoordinationConfig(
-            year,
             3,
             usual.policy(),
             usual.dialTimeout(),

@@ -415,18 +415,6 @@ abstract class SqlJobStoreContract extends JobStoreContract {
     SqlJobStore store = reopened();
 
     assertThat(store.unfinished()).isEmpty();
-    assertThat(store.open()).isEmpty();
-  }
-
-  @Test
-  void openJobsAreTheUnfinishedJobsAndBatches() {
-    SqlJobStore store = reopened();
-    for (var each : List.of(submitted(1), submitted(2), StoredJobs.inBatch(3, 3))) {
-      store.admit(each, null, null).join();
-    }
-    store.append(StoredJobs.refused(1), null).join();
-
-    assertThat(store.open()).containsExactly(job(2), job(3));
   }
 
   @Test

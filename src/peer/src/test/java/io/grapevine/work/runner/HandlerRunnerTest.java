@@ -1,13 +1,11 @@
 package io.grapevine.work.runner;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.JobRunner.RunListener;
-import io.grapevine.coordination.machine.MachinePause;
 import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
@@ -39,7 +37,6 @@ import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -52,7 +49,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.test.util.ReflectionTestUtils;
 
 @Tag("slow")
 class HandlerRunnerTest {
@@ -700,12 +696,7 @@ class HandlerRunnerTest {
             new HandlerCatalog(List.of(TestHandler.of(_ -> WorkResult.json(1)))),
             Map.of(TestHandler.TYPE, 2),
             RunnerConfig.of(PeerSettings.folder(), JobSamples.peer(0), 2),
-            new Availability(
-                new MachinePause(null, Clock.systemUTC()),
-                later,
-                false,
-                Clock.systemUTC(),
-                () -> 0),
+            new Availability(later, Clock.systemUTC()),
             JobTracing.NONE);
     made.set(runner);
 
@@ -713,39 +704,5 @@ class HandlerRunnerTest {
 
     assertThat(readiness.obstacle()).isEqualTo(runner.offDuty().orElseThrow());
     assertThat(readiness.isFault()).isFalse();
-  }
-
-  @Test
-  void pauseGivesRunningWorkBackAndRefusesNewWorkUntilItEnds() throws Exception {
-    HandlerRunner runner = runner(_ -> blockHeedingInterrupts());
-    start(runner, FIRST, Duration.ofHours(1));
-
-    runner.pause(Duration.ofHours(1), Duration.ZERO);
-
-    assertThat(heard.awaitFailure().code()).isEqualTo(FailureCode.WORKER_STOPPING);
-    assertThat(runner.readiness(TestHandler.TYPE, Requirements.NONE).obstacle())
-        .startsWith("paused by its owner until ");
-    runner.pause(Duration.ZERO, Duration.ZERO);
-    assertThat(runner.offDuty()).isEmpty();
-  }
-
-  @Test
-  void timerOfAnEarlierPauseEvictsNoJob() throws Exception {
-    HandlerRunner runner = runner(_ -> blockIgnoringInterrupts());
-    start(runner, FIRST, Duration.ofHours(1));
-    var timer = (ExecutorService) requireNonNull(ReflectionTestUtils.getField(runner, "timer"));
-    // On the timer's only thread, so that the first grace ends within the second pause.
-    timer
-        .submit(
-            () -> {
-              runner.pause(LONG, Duration.ZERO);
-              runner.pause(Duration.ZERO, Duration.ZERO);
-              runner.pause(LONG, LONG);
-              return true;
-            })
-        .get();
-    timer.execute(release::countDown);
-
-    assertThat(heard.awaitDone()).isNotNull();
   }
 }

@@ -26,8 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param version the version of its software
  * @param attributes the attributes of the machine, such as its processors and its memory
  * @param interval the mean time between its announcements, see {@link #intervalAmong}
- * @param pausedFor the remaining time for which the peer's owner has paused it; zero if it is not
- *     paused
+ * @param code the user code that the peer's worker runs
  * @param capabilities the optional protocol features that the peer supports, possibly including
  *     unknown ones
  * @param obstacles the work types that the peer cannot run because of a fault, each with the reason
@@ -40,7 +39,7 @@ public record Announcement(
     String version,
     Attributes attributes,
     Duration interval,
-    Duration pausedFor,
+    Code code,
     List<String> capabilities,
     Map<WorkType, String> obstacles) {
   /** The capability of a peer that subscribes to outcomes and serves its ledger. */
@@ -63,6 +62,16 @@ public record Announcement(
    * peers that support it.
    */
   private static final Duration TYPE_GAP = Duration.ofSeconds(5);
+
+  /**
+   * The user code that a worker runs, for display only.
+   *
+   * @param version its version, or null if that is unknown
+   * @param reloadFailure the error if the worker could not load a newer version, otherwise null
+   */
+  public record Code(@Nullable String version, @Nullable String reloadFailure) {
+    public static final Code NONE = new Code(null, null);
+  }
 
   /** Copies the collections, and clamps the interval to its range. */
   public Announcement {
@@ -110,7 +119,7 @@ public record Announcement(
   /** Returns a copy with the given capabilities. */
   public Announcement withCapabilities(List<String> others) {
     return new Announcement(
-        peer, name, workTypes, load, version, attributes, interval, pausedFor, others, obstacles);
+        peer, name, workTypes, load, version, attributes, interval, code, others, obstacles);
   }
 
   /** Returns a copy that has no capabilities, and only the work types that match the predicate. */
@@ -120,6 +129,6 @@ public record Announcement(
     types.removeIf(isKept.negate());
     faults.keySet().removeIf(isKept.negate());
     return new Announcement(
-        peer, name, types, load, version, attributes, interval, pausedFor, List.of(), faults);
+        peer, name, types, load, version, attributes, interval, code, List.of(), faults);
   }
 }

@@ -14,7 +14,5 @@ public enum DeclineReason {
    */
   ALREADY_ENDED,
   /** The award does not match the offer. */
-  INVALID,
-  /** The worker does not accept jobs from this submitter. */
-  NOT_ALLOWED
+  INVALID
 }

@@ -2,8 +2,6 @@ package io.grapevine.job.selection;
 
 /** Why the scheduler chose a worker among the eligible ones. */
 public enum ChoiceReason {
-  /** The job specifies this worker as its preferred worker. */
-  PREFERRED,
   /** No other worker was known to have spare capacity. */
   ONLY_AVAILABLE,
   /**

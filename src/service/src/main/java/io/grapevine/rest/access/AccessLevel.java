@@ -17,8 +17,8 @@ public enum AccessLevel {
   /** May read metrics and health details. */
   METRICS,
   /**
-   * May read machines, work types, outcomes, and the jobs that the client has submitted or is a
-   * reader of.
+   * May read machines, work types, queues and outcomes, and the jobs that the client submitted
+   * while it had a higher right.
    */
   READ,
   /** May submit jobs and batches, and cancel its own. */

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.grapevine.coordination.directory.PayloadError;
 import io.grapevine.coordination.tree.ChildList;
 import io.grapevine.coordination.tree.JobTrees;
-import io.grapevine.job.CommonMembers;
 import io.grapevine.job.Content;
 import io.grapevine.job.ListTypes;
 import io.grapevine.job.WorkType;
@@ -26,16 +25,11 @@ import org.jspecify.annotations.Nullable;
  * The items of a batch, as a JSON document.
  *
  * @param type the work type of the items; null if it is given in the query string
- * @param common an object with the members that all items share
  */
 record BatchItems(
     @Nullable WorkType type,
-    @Nullable RawJson common,
     @NotNull(message = "is required: a list of payloads") List<RawJson> items)
     implements RequestRecord {
-  BatchItems {
-    common = RawJson.NULL.equals(common) ? null : common;
-  }
 
   /**
    * Reads a body with one item per line.
@@ -45,7 +39,7 @@ record BatchItems(
   static Content ofLines(byte[] body) {
     try (var _ = RequestBinder.reserveFor(body.length)) {
       String text = JsonBody.text(body);
-      Writer lines = new Writer(body.length, null);
+      Writer lines = new Writer(body.length);
       for (int start = 0, end; start < text.length(); start = end + 1) {
         end = text.indexOf('\n', start);
         end = end < 0 ? text.length() : end;
@@ -56,18 +50,11 @@ record BatchItems(
   }
 
   @Override
-  public void check(Errors errors) {
-    if (common != null && !common.text().startsWith("{")) {
-      errors.add("must be an object", "common");
-    }
-  }
-
-  @Override
   public ProblemException refusal(List<PayloadError> errors) {
     return ProblemException.of(
         ProblemType.INVALID_BATCH,
-        "A batch has the fields type (a string), common (an object) and items (an array). Put"
-            + " options in the query string.",
+        "A batch has the fields type (a string) and items (an array). Put options in the query"
+            + " string.",
         ValidationErrors.forResponse("", errors));
   }
 
@@ -78,8 +65,8 @@ record BatchItems(
    */
   Content content() {
     int size = items.stream().mapToInt(item -> item.text().length() + 1).sum();
-    try (var _ = RequestBinder.reserveFor(size + (common == null ? 0L : common.text().length()))) {
-      Writer lines = new Writer(size, common == null ? null : common.text());
+    try (var _ = RequestBinder.reserveFor(size)) {
+      Writer lines = new Writer(size);
       items.forEach(item -> lines.add(item.text()));
       return lines.content();
     }
@@ -88,53 +75,31 @@ record BatchItems(
   /** Checks items one by one, and writes them as the payload of a batch. */
   private static final class Writer {
     private final ByteArrayOutputStream out;
-    private final byte @Nullable [] common;
     private int count;
-    private long size;
 
-    /**
-     * @param common a JSON object with the members that all items share; null if there are none
-     */
-    Writer(int bodySize, @Nullable String common) {
+    Writer(int bodySize) {
       this.out = new ByteArrayOutputStream(bodySize + 1);
-      this.common = common == null ? null : JsonText.onOneLine(common.getBytes(UTF_8));
-      if (this.common != null) {
-        write(this.common);
-      }
     }
 
     void add(String text) {
-      byte[] own = JsonText.onOneLine(text.getBytes(UTF_8));
-      String objection = objection(text, own);
+      byte[] line = JsonText.onOneLine(text.getBytes(UTF_8));
+      String objection = objection(text, line);
       if (objection != null) {
         throw ValidationErrors.invalidItems(List.of(new PayloadError("/" + count, objection)));
       }
       count++;
-      write(own);
+      out.writeBytes(line);
+      out.write('\n');
     }
 
-    private @Nullable String objection(String text, byte[] own) {
+    private @Nullable String objection(String text, byte[] line) {
       if (count == JobTrees.MAX_JOBS) {
         return "exceeds the item limit: a batch has at most " + JobTrees.MAX_JOBS;
       }
-      if (common != null && !text.startsWith("{")) {
-        return "must be an object, since the batch has common members";
-      }
-      byte[] whole = common == null ? own : CommonMembers.join(common, own);
-      size += whole.length;
-      if (whole.length > ChildList.MAX_ITEM_SIZE) {
+      if (line.length > ChildList.MAX_ITEM_SIZE) {
         return "has more than " + ChildList.MAX_ITEM_SIZE + " bytes";
       }
-      if (size > CommonMembers.MAX_TOTAL_SIZE) {
-        return "exceeds the size limit: including their common members, the items may total at most %s bytes"
-            .formatted(CommonMembers.MAX_TOTAL_SIZE);
-      }
-      return JsonBody.syntaxError(common == null ? text : new String(whole, UTF_8));
-    }
-
-    private void write(byte[] line) {
-      out.writeBytes(line);
-      out.write('\n');
+      return JsonBody.syntaxError(text);
     }
 
     Content content() {
@@ -142,8 +107,7 @@ record BatchItems(
         throw ProblemException.of(
             ProblemType.INVALID_BATCH, "The batch has no items. Send one JSON value per line.");
       }
-      return Content.of(
-          common == null ? ListTypes.ITEMS : ListTypes.COMMON_ITEMS, out.toByteArray());
+      return Content.of(ListTypes.ITEMS, out.toByteArray());
     }
   }
 }

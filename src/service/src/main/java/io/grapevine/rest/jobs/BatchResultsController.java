@@ -16,7 +16,6 @@ import io.grapevine.job.data.LineSeparators;
 import io.grapevine.limits.Comparables;
 import io.grapevine.rest.ApiClient;
 import io.grapevine.rest.Parameters;
-import io.grapevine.rest.RestProperties;
 import io.grapevine.rest.access.AccessLevel;
 import io.grapevine.rest.access.Requires;
 import jakarta.servlet.http.HttpServletResponse;
@@ -45,17 +44,11 @@ final class BatchResultsController {
   private final CoordinationService service;
   private final JobReader store;
   private final EventStreams streams;
-  private final Duration heartbeat;
 
-  BatchResultsController(
-      CoordinationService service,
-      JobReader store,
-      EventStreams streams,
-      RestProperties properties) {
+  BatchResultsController(CoordinationService service, JobReader store, EventStreams streams) {
     this.service = service;
     this.store = store;
     this.streams = streams;
-    this.heartbeat = properties.eventStreamHeartbeat();
   }
 
   @GetMapping(path = BatchController.PATH + "/{id}/results", produces = ListTypes.ITEMS)
@@ -96,7 +89,7 @@ final class BatchResultsController {
   private void follow(Job parent, int after, boolean onlyFailures, OutputStream out)
       throws IOException, InterruptedException {
     Duration interval = FIRST_INTERVAL;
-    long beatAt = System.nanoTime() + heartbeat.toNanos();
+    long beatAt = System.nanoTime() + streams.heartbeat.toNanos();
     int sent = after;
     for (Job job = parent; job != null; job = service.await(parent.id(), interval).orElse(null)) {
       int before = sent;
@@ -108,7 +101,7 @@ final class BatchResultsController {
         throw new IOException("this peer is shutting down before the batch has finished");
       }
       if (System.nanoTime() - beatAt >= 0) {
-        beatAt = System.nanoTime() + heartbeat.toNanos();
+        beatAt = System.nanoTime() + streams.heartbeat.toNanos();
         out.write('\n');
       }
       out.flush();

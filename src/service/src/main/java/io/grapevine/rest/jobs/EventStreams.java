@@ -58,7 +58,6 @@ final class EventStreams implements SmartLifecycle {
   private final JobViews views;
   private final JobChanges changes;
   private final JsonMapper json;
-  private final Duration heartbeat;
   private final Semaphore permits;
   private final int streamsPerClient;
 
@@ -67,6 +66,9 @@ final class EventStreams implements SmartLifecycle {
 
   private final Set<Stream> open = ConcurrentHashMap.newKeySet();
   private volatile boolean isRunning;
+
+  /** The interval at which an idle stream writes, to detect a lost client. Tests shorten it. */
+  volatile Duration heartbeat = Duration.ofSeconds(15);
 
   EventStreams(
       CoordinationService service,
@@ -82,7 +84,6 @@ final class EventStreams implements SmartLifecycle {
     this.views = views;
     this.changes = changes;
     this.json = json;
-    this.heartbeat = properties.eventStreamHeartbeat();
     this.permits = new Semaphore(properties.maxEventStreams());
     this.streamsPerClient = Math.max(2, properties.maxEventStreams() / 4);
   }

@@ -87,9 +87,6 @@ final class JobActionController {
    */
   private static final Duration OUTCOME_LIMIT = Duration.ofSeconds(5);
 
-  private static final String ONLY_SUBMITTER =
-      "Only the client that submitted a job may change it.";
-
   private final CoordinationService service;
   private final JobReader store;
   private final PeerNames names;
@@ -149,14 +146,10 @@ final class JobActionController {
 
   @PostMapping("/{id}/retry")
   @Requires(AccessLevel.SUBMIT)
-  ResponseEntity<JobView> retry(
-      @PathVariable JobId id, SubmissionParameters changes, Caller caller) {
+  ResponseEntity<JobView> retry(@PathVariable JobId id, SubmissionParameters changes) {
     Job dead = find(id);
     Job retry =
-        retry(
-            dead,
-            reader.fromQuery(changes, dead.spec().type(), dead.spec().payload()).options(),
-            caller);
+        retry(dead, reader.fromQuery(changes, dead.spec().type(), dead.spec().payload()).options());
     return Submissions.created(views.accepted(retry));
   }
 
@@ -197,7 +190,7 @@ final class JobActionController {
     List<Skipped> skipped = new ArrayList<>();
     for (Job job : page.jobs()) {
       try {
-        retries.add(views.accepted(retry(job, JobOptions.DEFAULTS, caller)));
+        retries.add(views.accepted(retry(job, JobOptions.DEFAULTS)));
       } catch (ProblemException refused) {
         skipped.add(new Skipped(job.id().toString(), refused.detail()));
       } catch (StoreAccessException unreadable) {
@@ -243,9 +236,8 @@ final class JobActionController {
   @PostMapping("/{id}/run")
   @Requires(AccessLevel.SUBMIT)
   @ResponseStatus(HttpStatus.ACCEPTED)
-  JobView runNow(@PathVariable JobId id, Caller caller) {
+  JobView runNow(@PathVariable JobId id) {
     Job job = find(id);
-    requireSubmitter(job, caller);
     if (job.status().isFinal() || job.openAttempt().isPresent()) {
       throw ProblemException.of(
           ProblemType.WRONG_STATE,
@@ -258,9 +250,8 @@ final class JobActionController {
   @DeleteMapping("/{id}")
   @Requires(AccessLevel.SUBMIT)
   @ResponseStatus(HttpStatus.NO_CONTENT)
-  void delete(@PathVariable JobId id, Caller caller) {
+  void delete(@PathVariable JobId id) {
     Job job = find(id);
-    requireSubmitter(job, caller);
     if (service.delete(List.of(id)).isEmpty()) {
       throw ProblemException.of(ProblemType.WRONG_STATE, CoordinationService.whyNotDeleted(job));
     }
@@ -269,9 +260,8 @@ final class JobActionController {
   @PostMapping("/{id}/release")
   @Requires(AccessLevel.SUBMIT)
   @ResponseStatus(HttpStatus.NO_CONTENT)
-  void release(@PathVariable JobId id, Caller caller) {
+  void release(@PathVariable JobId id) {
     Job job = find(id);
-    requireSubmitter(job, caller);
     if (job.spec().parent() != null) {
       throw ProblemException.of(
           ProblemType.WRONG_STATE,
@@ -307,21 +297,14 @@ final class JobActionController {
             FINISHED,
             JobStatus::isFinal,
             caller);
-    Set<JobId> deleted =
-        service.delete(
-            page.jobs().stream().filter(job -> caller.mayDirect(job.spec())).map(Job::id).toList());
+    Set<JobId> deleted = service.delete(page.jobs().stream().map(Job::id).toList());
     List<JobView> items = new ArrayList<>();
     List<Skipped> skipped = new ArrayList<>();
     for (Job job : page.jobs().reversed()) {
       if (deleted.contains(job.id())) {
         items.add(views.accepted(job));
       } else {
-        skipped.add(
-            new Skipped(
-                job.id().toString(),
-                caller.mayDirect(job.spec())
-                    ? CoordinationService.whyNotDeleted(job)
-                    : ONLY_SUBMITTER));
+        skipped.add(new Skipped(job.id().toString(), CoordinationService.whyNotDeleted(job)));
       }
     }
     return new Changes(items, skipped, Objects.toString(page.next(), null));
@@ -347,12 +330,6 @@ final class JobActionController {
     if (Collections.disjoint(FILTERS, parameters.keySet())) {
       throw Parameters.invalidParameter(
           "type", "or another filter is required, to prevent changing all jobs by mistake");
-    }
-  }
-
-  private static void requireSubmitter(Job job, Caller caller) {
-    if (!caller.mayDirect(job.spec())) {
-      throw ProblemException.of(ProblemType.RIGHT_MISSING, ONLY_SUBMITTER);
     }
   }
 
@@ -409,8 +386,7 @@ final class JobActionController {
     return new Changes(cancelled, skipped, Objects.toString(page.next(), null));
   }
 
-  private Job retry(Job dead, JobOptions changes, Caller caller) {
-    requireSubmitter(dead, caller);
+  private Job retry(Job dead, JobOptions changes) {
     try {
       return new Retries(store, service)
           .retry(dead, changes, request -> accept(request, dead.id()));

@@ -7,7 +7,6 @@ import io.grapevine.files.FileFolder;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.rest.ArgumentResolver;
 import io.grapevine.rest.Parameters;
-import io.grapevine.rest.RestProperties;
 import io.grapevine.rest.access.Access;
 import jakarta.servlet.http.HttpServletRequest;
 import org.jspecify.annotations.Nullable;
@@ -25,14 +24,11 @@ class SubmissionArguments {
   private final CoordinationService service;
   private final JobReader store;
   private final FileFolder folder;
-  private final String clientHeader;
 
-  SubmissionArguments(
-      CoordinationService service, JobReader store, FileFolder folder, RestProperties properties) {
+  SubmissionArguments(CoordinationService service, JobReader store, FileFolder folder) {
     this.service = service;
     this.store = store;
     this.folder = folder;
-    this.clientHeader = properties.clientHeader();
   }
 
   @Bean
@@ -56,7 +52,7 @@ class SubmissionArguments {
         SubmissionParameters.class,
         request ->
             new SubmissionParameters(
-                request.getParameterMap(), client(request), idempotencyKey(request)));
+                request.getParameterMap(), Parameters.client(request), idempotencyKey(request)));
   }
 
   private Upload upload(HttpServletRequest request) {
@@ -67,17 +63,13 @@ class SubmissionArguments {
       throw Submissions.refusal(
           service.refusalOfSize(length).orElseThrow(), JobRequest.PENDING_PAYLOAD, "");
     }
-    String client = client(request);
+    String client = Parameters.client(request);
     FileFolder.Scope scope =
         folder.openFor(Access.accountOf(request), () -> store.bytesStoredBy(client));
     // Close the scope when the request ends, even if it fails.
     RequestContextHolder.currentRequestAttributes()
         .registerDestructionCallback("upload", scope::close, RequestAttributes.SCOPE_REQUEST);
     return new Upload(request, client, scope, store.files());
-  }
-
-  private String client(HttpServletRequest request) {
-    return Parameters.client(request, clientHeader);
   }
 
   private static @Nullable String idempotencyKey(HttpServletRequest request) {

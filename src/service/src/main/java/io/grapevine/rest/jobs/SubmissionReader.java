@@ -41,7 +41,7 @@ final class SubmissionReader {
    * per value.
    */
   private static final Map<String, String> SINGULARS =
-      Map.of("labels", "label", "workers", "worker", "readers", "reader");
+      Map.of("labels", "label", "workers", "worker");
 
   private static final List<RecordComponent> MEMBERS =
       List.of(JobSubmission.class.getRecordComponents());
@@ -95,7 +95,7 @@ final class SubmissionReader {
    */
   JobRequest jobAt(
       String pointer, JobSubmission job, String client, @Nullable String idempotencyKey) {
-    JobOptions options = job.toOptions(errors -> ValidationErrors.invalidJob(pointer, errors));
+    JobOptions options = job.toOptions();
     return new JobRequest(job.type(), job.content(), options, client, idempotencyKey);
   }
 
@@ -144,11 +144,7 @@ final class SubmissionReader {
       throw Parameters.invalidParameter("type", "must not differ from the type in the body");
     }
     return new JobRequest(
-        job.type(),
-        payload,
-        job.toOptions(SubmissionReader::invalidQuery),
-        query.client(),
-        query.idempotencyKey());
+        job.type(), payload, job.toOptions(), query.client(), query.idempotencyKey());
   }
 
   private static Object valueOf(Class<?> type, String[] values) {

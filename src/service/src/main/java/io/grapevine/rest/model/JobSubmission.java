@@ -5,7 +5,6 @@ import static java.util.Objects.requireNonNullElse;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.directory.PayloadError;
 import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.Concurrency;
 import io.grapevine.job.Content;
@@ -14,26 +13,21 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.Labels;
 import io.grapevine.job.Priority;
-import io.grapevine.job.ReaderName;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.selection.Requirements;
-import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.binding.JsonBody;
 import io.grapevine.rest.binding.RawJson;
 import io.grapevine.rest.binding.RequestRecord;
-import io.grapevine.rest.problem.ProblemException;
 import jakarta.validation.constraints.Min;
 import jakarta.validation.constraints.NotNull;
 import jakarta.validation.constraints.Pattern;
 import jakarta.validation.constraints.Size;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Function;
 import org.hibernate.validator.constraints.Range;
 import org.hibernate.validator.constraints.time.DurationMin;
 import org.jspecify.annotations.Nullable;
@@ -58,14 +52,11 @@ public record JobSubmission(
     @Min(value = 1, message = AT_LEAST_ONE) @Nullable Integer maxAttempts,
     @Nullable Delivery delivery,
     @Nullable RequirementsView requirements,
-    @Nullable SelectionPolicy policy,
     @Nullable Priority priority,
     @DurationMin(inclusive = false, message = ABOVE_ZERO) @Nullable Duration attemptTimeout,
     @Size(max = JobOptions.MAX_WORKERS, message = "must have at most {max} peer ids")
         @JsonSerialize(contentUsing = ToStringSerializer.class)
         @Nullable List<PeerId> workers,
-    @JsonSerialize(using = ToStringSerializer.class) @Nullable PeerId preferredWorker,
-    @Size(max = 16, message = "must have at most {max} clients") @Nullable List<String> readers,
     @Size(max = 2048, message = "must have at most {max} characters")
         @Pattern(
             regexp = "(?s)https?://.*",
@@ -128,12 +119,9 @@ public record JobSubmission(
         options.maxAttempts(),
         known == null ? null : known.delivery(),
         RequirementsView.of(options.requirements()),
-        options.policy(),
         known == null ? null : known.priority(),
         options.attemptTimeout(),
         List.copyOf(options.workers()),
-        options.preferredWorker(),
-        orEmpty(options.readers()).stream().map(ReaderName::name).toList(),
         options.callback(),
         options.runAt(),
         options.delay(),
@@ -187,21 +175,8 @@ public record JobSubmission(
         : Content.of(Content.JSON, payload.text().getBytes(UTF_8));
   }
 
-  /**
-   * Converts the options of a valid submission.
-   *
-   * @param refusal creates the problem to throw if a reader name is invalid
-   */
-  public JobOptions toOptions(Function<List<PayloadError>, ProblemException> refusal) {
-    List<ReaderName> clients = new ArrayList<>();
-    try {
-      orEmpty(readers).forEach(reader -> clients.add(ReaderName.parse(reader)));
-    } catch (IllegalArgumentException invalid) {
-      throw refusal.apply(
-          List.of(
-              new PayloadError(
-                  "/readers/" + clients.size(), String.valueOf(invalid.getMessage()))));
-    }
+  /** Converts the options of a valid submission. */
+  public JobOptions toOptions() {
     // Responses contain both delay and the derived runAt. If a client sends a response back, use
     // runAt.
     boolean isResubmittedResponse = submittedAt != null && !submittedAt.equals(RawJson.NULL);
@@ -211,14 +186,11 @@ public record JobSubmission(
         .timeout(timeout)
         .attemptTimeout(attemptTimeout)
         .workers(Set.copyOf(orEmpty(workers)))
-        .preferredWorker(preferredWorker)
-        .readers(clients)
         .callback(callback)
         .requirements(requirements == null ? Requirements.NONE : requirements.toRequirements())
         .labels(requireNonNullElse(labels, Map.of()))
         .maxAttempts(maxAttempts)
         .delivery(requireNonNullElse(delivery, Delivery.AT_LEAST_ONCE))
-        .policy(policy)
         .priority(requireNonNullElse(priority, Priority.NORMAL))
         .runAt(runAt)
         .delay(hasDelay ? delay : null)

@@ -8,7 +8,6 @@ import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Announcement;
 import io.grapevine.job.selection.Load;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.work.RunningCode;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -65,8 +64,8 @@ public record WorkerView(
         announcement.workTypes().stream().map(WorkType::name).toList(),
         obstacles,
         failing,
-        announcement.attributes().find(RunningCode.VERSION).orElse(null),
-        announcement.attributes().find(RunningCode.RELOAD_FAILURE).orElse(null),
+        announcement.code().version(),
+        announcement.code().reloadFailure(),
         announcement.attributes().values(),
         announcement.load(),
         known.lastSeen(),

@@ -4,8 +4,6 @@ import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.coordination.directory.KnownPeer;
 import io.grapevine.coordination.directory.PeerNames;
-import io.grapevine.coordination.store.JobReader;
-import io.grapevine.job.JobId;
 import io.grapevine.job.Version;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
@@ -44,18 +42,14 @@ import org.springframework.web.bind.annotation.RestController;
 @RestController
 @RequestMapping(path = "/api/v1/network", produces = MediaType.APPLICATION_JSON_VALUE)
 final class MemberController {
-  private static final int JOBS_NAMED = 10;
   private static final Duration MAX_ABSENCE = Duration.ofMinutes(5);
 
   private final CoordinationService service;
-  private final JobReader store;
   private final PeerNames names;
   private final NetworkMembers members;
 
-  MemberController(
-      CoordinationService service, JobReader store, PeerNames names, NetworkMembers members) {
+  MemberController(CoordinationService service, PeerNames names, NetworkMembers members) {
     this.service = service;
-    this.store = store;
     this.names = names;
     this.members = members;
   }
@@ -123,10 +117,6 @@ final class MemberController {
     PeerId self = names.self();
     Set<PeerId> connected = connected();
     List<PeerId> administrators = members.administrators();
-    Map<PeerId, Instant> pauses = new HashMap<>();
-    for (KnownPeer known : service.workers()) {
-      known.pausedUntil().ifPresent(end -> pauses.put(known.announcement().peer(), end));
-    }
     Map<PeerId, String> versions = versions();
     Instant recently = Instant.now().minus(MAX_ABSENCE);
     return new Members(
@@ -149,7 +139,6 @@ final class MemberController {
                         members.inviterOf(peer).map(PeerId::toString).orElse(null),
                         connected.contains(peer),
                         names.lastSeen(peer).orElse(null),
-                        pauses.get(peer),
                         versions.get(peer),
                         typesOf(peer),
                         mayReturnChildren(peer),
@@ -212,32 +201,9 @@ final class MemberController {
     if (peer.equals(names.self())) {
       throw ProblemException.of(
           ProblemType.MEMBERS_FIXED,
-          "A peer cannot remove itself. Run the leave command on it, or send the request to an"
-              + " administrator.");
+          "A peer cannot remove itself. Send the request to another administrator.");
     }
     members.remove(peer);
-  }
-
-  /**
-   * Leaves the network. This is refused while this machine has unfinished jobs, because a job
-   * cannot move to another store.
-   */
-  @PostMapping("/leave")
-  @Requires(AccessLevel.ADMIN)
-  @ResponseStatus(HttpStatus.NO_CONTENT)
-  void leave() throws MembershipException {
-    List<JobId> open = store.open();
-    if (!open.isEmpty()) {
-      throw new MembershipException(
-          "This machine has unfinished jobs: %s%s. Wait for them or cancel them, then try again."
-              .formatted(
-                  open.stream()
-                      .limit(JOBS_NAMED)
-                      .map(JobId::toString)
-                      .collect(Collectors.joining(", ")),
-                  open.size() > JOBS_NAMED ? " and more" : ""));
-    }
-    members.leave();
   }
 
   @PutMapping("/administrators/{peerId}")
@@ -290,7 +256,6 @@ final class MemberController {
       @Nullable String invitedBy,
       boolean connected,
       @Nullable Instant lastSeen,
-      @Nullable Instant pausedUntil,
       @Nullable String version,
       @Nullable List<String> types,
       boolean children,

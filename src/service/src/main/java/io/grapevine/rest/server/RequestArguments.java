@@ -8,7 +8,6 @@ import io.grapevine.rest.ApiClient;
 import io.grapevine.rest.ArgumentResolver;
 import io.grapevine.rest.ClientConnection;
 import io.grapevine.rest.Parameters;
-import io.grapevine.rest.RestProperties;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.util.function.Function;
@@ -45,9 +44,8 @@ class RequestArguments implements WebMvcConfigurer {
   }
 
   @Bean
-  ArgumentResolver<ApiClient> clientResolver(RestProperties properties) {
-    return new ArgumentResolver<>(
-        ApiClient.class, request -> new ApiClient(request, properties.clientHeader()));
+  ArgumentResolver<ApiClient> clientResolver() {
+    return new ArgumentResolver<>(ApiClient.class, ApiClient::new);
   }
 
   @Bean

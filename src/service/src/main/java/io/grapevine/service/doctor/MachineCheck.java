@@ -55,8 +55,7 @@ record MachineCheck(
                     Finding.note(
                         "off duty",
                         "This worker is not accepting jobs: %s.".formatted(why),
-                        "To change that, use grapevine pause --off, or set grapevine.worker.hours"
-                            + " or grapevine.worker.only-when-idle.")));
+                        "To change that, set grapevine.worker.hours.")));
     obstacles
         .get()
         .forEach(

@@ -25,7 +25,6 @@ import io.grapevine.job.WorkType;
 import io.grapevine.job.data.JsonText;
 import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Requirement;
-import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.RestTest;
 import io.grapevine.testing.FakeCoordinationService;
@@ -83,8 +82,7 @@ class BatchesTest extends RestTest {
 
     HttpResponse<String> answer =
         submitLines(
-            "?type=echo&timeout=PT5M&label=team=a&maxAttempts=4&delivery=AT_MOST_ONCE&priority=LOW"
-                + "&policy=FAIR",
+            "?type=echo&timeout=PT5M&label=team=a&maxAttempts=4&delivery=AT_MOST_ONCE&priority=LOW",
             "{\"a\":\t1}\r\n[2]",
             "Idempotency-Key",
             "k");
@@ -111,12 +109,11 @@ class BatchesTest extends RestTest {
     PeerId other = Peers.numbered(2);
     HttpResponse<String> answer =
         submitLines(
-            "?type=echo&attemptTimeout=PT5S&policy=FAIR&worker=%s&worker=%s&requirements=%s"
+            "?type=echo&attemptTimeout=PT5S&worker=%s&worker=%s&requirements=%s"
                 .formatted(one, other, URLEncoder.encode(hard, UTF_8)),
             "1");
     assertThat(answer.statusCode()).as(answer.body()).isEqualTo(202);
     JobOptions asked = service.requests().getLast().options();
-    assertThat(asked.policy()).isEqualTo(SelectionPolicy.FAIR);
     assertThat(asked.attemptTimeout()).hasSeconds(5);
     assertThat(asked.workers()).containsExactlyInAnyOrder(one, other);
     assertThat(asked.requirements().hard())

@@ -165,7 +165,7 @@ class SubmitJobTest extends RestTest {
         submit(
             """
             {"type":"echo","payload":null,"timeout":null,"labels":null,"maxAttempts":null,
-             "delivery":null,"requirements":{"hard":null,"soft":[]},"policy":null,"priority":null,
+             "delivery":null,"requirements":{"hard":null,"soft":[]},"priority":null,
              "attemptTimeout":null,"workers":[]}
             """);
 

@@ -10,7 +10,6 @@ import io.grapevine.job.JobOptions;
 import io.grapevine.job.Priority;
 import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Requirement;
-import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.rest.RestTest;
 import io.grapevine.testing.FakeCoordinationService.Peers;
 import java.net.http.HttpResponse;
@@ -33,7 +32,7 @@ class SubmitPreferencesTest extends RestTest {
          "hard": [{"attribute": "region", "is": "ONE_OF", "value": "eu,us"},
                   {"value": "4", "is": "AT_LEAST", "attribute": "cpus"}],
          "soft": [{"attribute": "gpu", "is": "EQUALS", "value": "yes"}]},
-       "policy": "FAIR", "priority": "HIGH",
+       "priority": "HIGH",
        "attemptTimeout": "10s", "workers": ["%s"]}
       """
           .formatted(WORKER);
@@ -49,7 +48,6 @@ class SubmitPreferencesTest extends RestTest {
             new Requirement("cpus", Comparison.AT_LEAST, "4"));
     assertThat(asked.requirements().soft())
         .containsExactly(new Requirement("gpu", Comparison.EQUALS, "yes"));
-    assertThat(asked.policy()).isEqualTo(SelectionPolicy.FAIR);
     assertThat(asked.priority()).isEqualTo(Priority.HIGH);
     assertThat(asked.attemptTimeout()).isEqualTo(Duration.ofSeconds(10));
     assertThat(asked.workers()).containsExactly(Peers.numbered(1));
@@ -68,7 +66,6 @@ class SubmitPreferencesTest extends RestTest {
 
     assertThat(job.at("/requirements/hard/0").toString())
         .isEqualTo("{\"attribute\":\"region\",\"is\":\"ONE_OF\",\"value\":\"eu,us\"}");
-    assertThat(job.path("policy").asString("")).isEqualTo("FAIR");
     assertThat(job.path("priority").asString("")).isEqualTo("HIGH");
     assertThat(job.path("attemptTimeout").asString("")).isEqualTo("PT10S");
     assertThat(job.at("/workers/0").asString("")).isEqualTo(WORKER);
@@ -81,7 +78,7 @@ class SubmitPreferencesTest extends RestTest {
           """
           "priority":"URGENT"                                               | /priority
           "priority":1                                                      | /priority
-          "policy":"least_loaded"                                           | /policy
+          "policy":"FAIR"                                                   | /policy
           "attemptTimeout":"10x"                                            | /attemptTimeout
           "attemptTimeout":"PT0S"                                           | /attemptTimeout
           "workers":"12D3"                                                  | /workers

@@ -2,19 +2,16 @@ package io.grapevine.rest.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.job.Job;
 import io.grapevine.job.Version;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.membership.Invitation;
 import io.grapevine.rest.FakeMembers;
 import io.grapevine.rest.RestTest;
 import io.grapevine.testing.FakeCoordinationService.Peers;
-import io.grapevine.testing.JobStories;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -83,26 +80,6 @@ class MembersTest extends RestTest {
   void peerCannotRemoveItself() throws Exception {
     problem(delete(Peers.SELF.toString()), 409, "members-fixed", "Members cannot be changed here");
     problem(delete("laptop"), 400, "invalid-request", "Invalid request");
-  }
-
-  @Test
-  void leaveIsRefusedWhileAJobIsOpenAndNamesIt() throws Exception {
-    Job open = service.given("echo", "1", Map.of());
-
-    HttpResponse<String> refused = post("/api/v1/network/leave", "");
-
-    assertThat(refused.statusCode()).isEqualTo(409);
-    assertThat(refused.body()).contains(open.id().toString());
-    assertThat(members.members()).contains(Peers.SELF);
-  }
-
-  @Test
-  void leaveSucceedsWhenAllJobsAreOver() throws Exception {
-    JobStories.fail(service, service.given("echo", "1", Map.of()));
-
-    assertThat(post("/api/v1/network/leave", "").statusCode()).isEqualTo(204);
-    assertThat(members.members()).doesNotContain(Peers.SELF);
-    members.reset(false);
   }
 
   @Test

@@ -10,6 +10,7 @@ import io.grapevine.job.Job;
 import io.grapevine.job.Quarantine;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Bytes;
+import io.grapevine.job.message.Announcement;
 import io.grapevine.job.message.OutcomeEnvelope;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.job.selection.Load;
@@ -63,12 +64,13 @@ class NetworkResourcesTest extends RestTest {
 
   @Test
   void workerShowsItsCodeVersionAndItsFailedReload() throws Exception {
-    Attributes attributes =
-        Attributes.of(Map.of("code-version", "v1", "reload-failure", "It raised SyntaxError."));
+    var code = new Announcement.Code("v1", "It raised SyntaxError.");
     service.know(
         new KnownPeer(
-            JobSamples.announcement(
-                Peers.numbered(2), "", new TreeSet<>(), null, "1.0", attributes),
+            JobSamples.withCode(
+                JobSamples.announcement(
+                    Peers.numbered(2), "", new TreeSet<>(), null, "1.0", Attributes.NONE),
+                code),
             JobStories.NOW,
             false));
 

@@ -4,10 +4,8 @@ import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.queue.StoreLimits;
 import io.grapevine.coordination.queue.StoredQueue.Size;
 import io.grapevine.job.selection.SelectionPolicy;
-import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.queue.JobQueueLimits;
 import java.time.Duration;
-import java.util.Set;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.util.unit.DataSize;
@@ -15,10 +13,9 @@ import org.springframework.util.unit.DataSize;
 /**
  * Limits for clients' jobs, and for the number of retained outcomes.
  *
- * @param maxTimeout maximum timeout of a job; also the default timeout of a stored job or batch
  * @param maxAttempts upper limit for a job's maxAttempts
- * @param allowedWorkers ids of the peers that may run this peer's jobs; empty means all
- * @param policy how to choose a worker for a job that specifies no policy
+ * @param policy how to choose among the workers that bid: soonest for the earliest expected result,
+ *     or fair for the worker that has done the least work according to the ledger
  * @param lease how long a worker may be silent before its job fails over to another worker
  * @param maxActive maximum number of jobs that run concurrently; additional jobs are queued
  * @param maxWaiting maximum number of unfinished jobs in the store, whether due or not; additional
@@ -32,15 +29,11 @@ import org.springframework.util.unit.DataSize;
  *     additional jobs get a 429
  * @param outcomesKept maximum number of outcomes in the ledger, capped at 10 000 in a temporary
  *     store; the oldest are removed first
- * @param keepAllOutcomes whether a worker-only peer subscribes to outcomes and stores them, as a
- *     requester does
  * @param drainLimit maximum time to wait for running jobs at shutdown
  */
 @ConfigurationProperties("grapevine.jobs")
 public record JobProperties(
-    @Bounds(min = 1) @DefaultValue("365d") Duration maxTimeout,
     @Bounds(min = 1) @DefaultValue("25") int maxAttempts,
-    @DefaultValue Set<PeerId> allowedWorkers,
     @DefaultValue("soonest") SelectionPolicy policy,
     @Bounds(min = 100) @DefaultValue("5s") Duration lease,
     @Bounds(min = 1) @DefaultValue("1000") int maxActive,
@@ -50,7 +43,6 @@ public record JobProperties(
     @Bounds(min = 1) @DefaultValue("10GB") DataSize maxClientWaitingSize,
     @Bounds(min = 1, max = 1_000_000) @DefaultValue("10000") int clientRate,
     @Bounds(min = 1) @DefaultValue("200000") int outcomesKept,
-    @DefaultValue("false") boolean keepAllOutcomes,
     @Bounds(min = 0) @DefaultValue("20s") Duration drainLimit) {
   /** Timeout for reaching a worker and receiving its response to an award. */
   private static final Duration DIAL_TIMEOUT = Duration.ofSeconds(3);
@@ -86,7 +78,6 @@ public record JobProperties(
               Math.min(store.bytes(), MAX_TEMPORARY.bytes()));
     }
     return new CoordinationConfig(
-        maxTimeout,
         maxAttempts,
         policy,
         DIAL_TIMEOUT,

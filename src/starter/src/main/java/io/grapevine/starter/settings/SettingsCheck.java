@@ -3,9 +3,7 @@ package io.grapevine.starter.settings;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import io.grapevine.libp2p.multiformats.Multiaddr;
-import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.resources.NetworkRange;
-import io.grapevine.worker.AllowedRequester;
 import java.beans.PropertyEditorSupport;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -24,6 +22,7 @@ import org.springframework.boot.context.properties.bind.BindContext;
 import org.springframework.boot.context.properties.bind.BindHandler;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.bind.PlaceholdersResolver;
 import org.springframework.boot.context.properties.bind.PropertySourcesPlaceholdersResolver;
 import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
@@ -70,33 +69,6 @@ public final class SettingsCheck implements BindHandler {
           "grapevine.llm.enabled",
           "grapevine.scraper.enabled");
 
-  private static final List<Removed> REMOVED =
-      List.of(
-          new Removed(
-              "grapevine.network.port-mapping",
-              "false",
-              "Forward the port on your router, and set grapevine.network.announce."),
-          new Removed(
-              "grapevine.web-scrape.browser",
-              "",
-              "web-scrape no longer renders pages. Use a browser in a custom work type."),
-          new Removed(
-              "grapevine.work-type-jars",
-              "",
-              "Declare each WorkHandler as a bean of an application with the starter. See"
-                  + " docs/guides/java-work-types.md."));
-
-  /**
-   * A setting for a removed feature. It is rejected even in an environment variable.
-   *
-   * @param off the value that disabled the feature, which is still accepted
-   */
-  private record Removed(String name, String off, String advice) {
-    boolean matches(ConfigurationPropertyName given) {
-      return letters(given).startsWith(letters(ConfigurationPropertyName.of(name)));
-    }
-  }
-
   /** The setting names that the binder has looked up. */
   private final Set<ConfigurationPropertyName> known = new LinkedHashSet<>();
 
@@ -118,14 +90,11 @@ public final class SettingsCheck implements BindHandler {
     context.getBeanFactory().registerCustomEditor(Path.class, FilePathEditor.class);
 
     var sources = ConfigurationPropertySources.get(environment);
-    Binder binder =
-        new Binder(
-            sources,
-            new PropertySourcesPlaceholdersResolver(environment),
-            environment.getConversionService());
+    var placeholders = new PropertySourcesPlaceholdersResolver(environment);
+    Binder binder = new Binder(sources, placeholders, environment.getConversionService());
     Stream.concat(furtherRecords.stream(), AutoConfigurations.settings().stream())
         .forEach(type -> checkValues(type, binder));
-    sources.forEach(source -> checkNames(source, isOnlyForThisProcess(source)));
+    sources.forEach(source -> checkNames(source, placeholders, isOnlyForThisProcess(source)));
     mistakes.addAll(otherMistakes);
     reportMistakes();
   }
@@ -140,17 +109,18 @@ public final class SettingsCheck implements BindHandler {
       ConfigurableEnvironment environment, List<ConfigurationPropertySource> sources) {
     var converters = new ApplicationConversionService();
     addConverters(converters);
+    var placeholders = new PropertySourcesPlaceholdersResolver(environment);
     Binder binder =
         new Binder(
             sources,
-            new PropertySourcesPlaceholdersResolver(environment),
+            placeholders,
             converters,
             editors -> editors.registerCustomEditor(Path.class, new FilePathEditor()));
     Map<Class<?>, Object> records = new HashMap<>();
     for (Class<?> type : AutoConfigurations.settings()) {
       records.put(type, checkValues(type, binder));
     }
-    sources.forEach(source -> checkNames(source, false));
+    sources.forEach(source -> checkNames(source, placeholders, false));
     reportMistakes();
     return records;
   }
@@ -257,7 +227,8 @@ public final class SettingsCheck implements BindHandler {
    * @param everyName true to check all names except Spring Boot's, false to check only those under
    *     {@code grapevine}
    */
-  private void checkNames(ConfigurationPropertySource source, boolean everyName) {
+  private void checkNames(
+      ConfigurationPropertySource source, PlaceholdersResolver placeholders, boolean everyName) {
     if (!(source instanceof IterableConfigurationPropertySource names)) {
       return;
     }
@@ -267,10 +238,11 @@ public final class SettingsCheck implements BindHandler {
       if (!isChecked || known.contains(name) || isListEntry(name)) {
         continue;
       }
-      Removed removed = REMOVED.stream().filter(it -> it.matches(name)).findFirst().orElse(null);
+      RemovedSetting removed = RemovedSetting.find(name).orElse(null);
       if (removed != null) {
         ConfigurationProperty given = source.getConfigurationProperty(name);
-        if (given == null || !removed.off().equalsIgnoreCase(given.getValue().toString())) {
+        if (given == null
+            || !removed.isOldDefault(placeholders.resolvePlaceholders(given.getValue()))) {
           mistakes.add("%s has been removed. %s".formatted(removed.name(), removed.advice()));
         }
       } else if (new UnboundElementsSourceFilter().apply(source)) {
@@ -290,7 +262,7 @@ public final class SettingsCheck implements BindHandler {
   /**
    * Drops separators, since an underscore in an environment variable may mean a dot or a hyphen.
    */
-  private static String letters(ConfigurationPropertyName name) {
+  static String letters(ConfigurationPropertyName name) {
     return name.toString().replaceAll("[.-]", "");
   }
 
@@ -309,8 +281,6 @@ public final class SettingsCheck implements BindHandler {
   /** Registers the converters for the types used in Grapevine's settings. */
   public static void addConverters(ConverterRegistry registry) {
     addConverter(registry, Multiaddr.class, Multiaddr::parse);
-    addConverter(registry, PeerId.class, PeerId::parse);
-    addConverter(registry, AllowedRequester.class, AllowedRequester::parse);
     addConverter(registry, NetworkRange.class, NetworkRange::parse);
   }
 

@@ -1,10 +1,8 @@
 package io.grapevine.starter.settings;
 
-import io.grapevine.coordination.machine.MachinePause;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.work.runner.Availability;
-import io.grapevine.worker.AllowedRequester;
 import io.grapevine.worker.WorkerConfig;
 import java.time.Clock;
 import java.time.Duration;
@@ -13,7 +11,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.function.DoubleSupplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
@@ -29,18 +26,13 @@ import org.springframework.util.unit.DataSize;
  * @param workTypes work types that this worker runs; empty means all known types, except built-in
  *     ones that are not enabled
  * @param maxPayloadSize largest payload that this worker accepts, including its files
- * @param resultRetention how long to retain a result that its requester has not fetched
  * @param maxResultsDisk maximum disk space for unfetched results, excluding their files; the oldest
  *     are removed first; 0 means that results do not survive a restart
- * @param allowedRequesters peers that may send jobs to this worker, each given as a peer id, or as
- *     {@code client@id} for one of its clients; empty means all
  * @param hours daily time window in which this machine accepts jobs, such as 22:00-07:00; defaults
  *     to all day
- * @param onlyWhenIdle whether this machine accepts jobs only while other programs use at most a
- *     quarter of its processors
  * @param attributes attributes that jobs can require of this worker, such as region=eu; name, cpus,
- *     memory-mb, gpus, gpu-model, os and arch are detected automatically, and code-version
- *     identifies the version of its code
+ *     memory-mb, gpus, gpu-model, os and arch are detected automatically; code-version replaces the
+ *     version that is shown for its code
  */
 @ConfigurationProperties("grapevine.worker")
 public record WorkerProperties(
@@ -48,33 +40,25 @@ public record WorkerProperties(
     @Bounds(min = 0, max = 1_000) @DefaultValue("0") int slots,
     @DefaultValue Set<WorkType> workTypes,
     @Bounds(min = 1) @DefaultValue("1TB") DataSize maxPayloadSize,
-    @Bounds(min = 1) @DefaultValue("7d") Duration resultRetention,
     @Bounds(min = 0) @DefaultValue("1GB") DataSize maxResultsDisk,
-    @DefaultValue Set<AllowedRequester> allowedRequesters,
     @Matches(
             regexp = "|([01]\\d|2[0-3]):[0-5]\\d-(([01]\\d|2[0-3]):[0-5]\\d|24:00)",
             message = "must be a time range such as 22:00-07:00")
         @Nullable String hours,
-    @DefaultValue("false") boolean onlyWhenIdle,
     @DefaultValue Map<String, String> attributes) {
   /** How long a slot stays reserved for a requester that does not use it. */
   private static final Duration RESERVATION = Duration.ofSeconds(3);
 
   private static final int MAX_RESULTS = 1_000;
 
-  /**
-   * Returns the rules for when this machine accepts jobs.
-   *
-   * @param loadByOthers the fraction of CPU capacity that other processes currently use, from 0 to
-   *     1
-   */
-  public Availability availability(MachinePause pause, DoubleSupplier loadByOthers) {
+  /** How long a result is retained if its requester does not fetch it. */
+  private static final Duration RESULT_RETENTION = Duration.ofDays(7);
+
+  /** Returns the rules for when this machine accepts jobs. */
+  public Availability availability() {
     return new Availability(
-        pause,
         hours == null || hours.isEmpty() ? null : Availability.Hours.of(hours),
-        onlyWhenIdle,
-        Clock.system(ZoneId.systemDefault()),
-        loadByOthers);
+        Clock.system(ZoneId.systemDefault()));
   }
 
   /**
@@ -92,9 +76,8 @@ public record WorkerProperties(
         chosen(known),
         RESERVATION,
         maxPayloadSize.toBytes(),
-        resultRetention,
+        RESULT_RETENTION,
         MAX_RESULTS,
-        allowedRequesters,
         attributes(name, used),
         maxResultsDisk.toBytes());
   }
