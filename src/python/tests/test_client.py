@@ -449,3 +449,10 @@ def test_task_and_its_child_get_the_trace_of_their_submitter(client: Client, dep
     id = api(client, "POST", "jobs", body=body, headers={"traceparent": trace}).json()["id"]
     assert client.job(id).result(PATIENCE) == trace
     assert client.submit("trace", depth).result(PATIENCE) == ""
+
+
+def test_job_can_require_the_code_version_that_an_owner_has_set(client: Client) -> None:
+    hard = [{"attribute": "code-version", "is": "EQUALS", "value": "1.4.2"}]
+    job = client.submit("mirror", 2, requirements={"hard": hard})
+    assert job.result(PATIENCE) == 2
+    assert job.state()["attempts"][-1]["codeVersion"] == "1.4.2"

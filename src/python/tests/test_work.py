@@ -187,6 +187,11 @@ def test_reload_option_follows_a_helper_shows_a_failure_and_adds_a_task(tmp_path
         worker.expect("The web UI is at")
         with connect() as client:
             old = version_of_job("side", "left")
+            # A detected version is no attribute, so the jobs below overtake one that requires it.
+            assert "code-version" not in await_worker(lambda it: it["codeVersion"] == old)["attributes"]
+            hard = [{"attribute": "code-version", "is": "EQUALS", "value": old}]
+            pinned = client.submit("side", requirements={"hard": hard})
+
             helper.write_text("SIDE = (")
             worker.expect("The old code keeps running")
             failed = await_worker(lambda it: it.get("reloadFailure"))
@@ -197,6 +202,7 @@ def test_reload_option_follows_a_helper_shows_a_failure_and_adds_a_task(tmp_path
             worker.expect("Reloaded")
             mended = await_worker(lambda it: not it.get("reloadFailure"))
             assert mended["codeVersion"] == version_of_job("side", "right") != old
+            assert (pinned.state()["status"], pinned.state()["attempts"]) == ("QUEUED", [])
 
         worker.lines.clear()
         (tmp_path / "tasks.py").write_text(f"{source}@task\ndef added(): return 'new'")

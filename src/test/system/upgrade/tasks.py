@@ -77,3 +77,8 @@ def hold(number: int) -> int:
 def broken(number: int) -> int:
     assert (TRIAL / "upgraded").exists()
     return number
+
+
+@task
+def divide(dividend: int, divisor: int) -> int:
+    return dividend // divisor

@@ -1,8 +1,9 @@
 """An earlier build fills the stores of a requester and an invited worker, and is killed. This build then finishes all its work.
 
 The store has finished, waiting, running and dead jobs, a half-finished batch, half-finished trees of files, paused queues, a
-schedule, a member and rewards. Each --earlier names a folder with the grapevine.jar of a build, and with its Python package
-in the subfolder python. `.ci/nightly upgrade` builds those. The test needs root and PostgreSQL.
+schedule, a member and rewards. One build also stores options that have since been removed. Each --earlier names a folder with
+the grapevine.jar of a build, and with its Python package in the subfolder python. `.ci/nightly upgrade` builds those. The test
+needs root and PostgreSQL.
 """
 
 import collections
@@ -24,9 +25,11 @@ from support.postgres import Postgres
 from support.waiting import until
 
 TASKS = Path(__file__).with_name("tasks.py")
-TYPES = "split split-in-halves reverse reverse-later merge double tick hold broken".split()
+TYPES = "split split-in-halves reverse reverse-later merge double tick hold broken divide".split()
 PAUSED = "reverse-later", "merge", "double"
 REWARD = 5
+LAST_BUILD_WITH_REMOVED_OPTIONS = "6ae8c2fd2"
+READER_KEY = "reader-0123456789"
 Build = collections.namedtuple("Build", "jar python_path")
 CURRENT = Build(JAR, f"{ROOT}/src/python/src:{ROOT}/target/python")
 
@@ -52,9 +55,10 @@ def upgrade(earlier, store):
     namespaces.sh("ip link set lo up")
     with contextlib.ExitStack() as cleanup:
         storage = cleanup.enter_context(Postgres(Path.cwd())).peer_settings() if store == "postgres" else {}
-        network = Network(storage)
+        has_removed_options = os.path.basename(earlier) == LAST_BUILD_WITH_REMOVED_OPTIONS
+        network = Network(storage | ({"access.keys.rita.key": READER_KEY} if has_removed_options else {}))
         with network.running(Build(f"{earlier}/grapevine.jar", f"{earlier}/python")):
-            work = Work(network)
+            work = (WorkWithRemovedOptions if has_removed_options else Work)(network)
             work.begin()
         Path("upgraded").touch()
         with network.running(CURRENT):
@@ -78,9 +82,9 @@ def start(peer, build, *arguments, **variables):
 class Network:
     """A requester and a Python worker, which keep their folders and ports from one build to the next."""
 
-    def __init__(self, storage):
+    def __init__(self, settings):
         listen = {"network.listen": f"/ip4/0.0.0.0/tcp/{http.free_port()}"}
-        self.requester = create_peer("requester", ["serve"], storage | listen)
+        self.requester = create_peer("requester", ["serve"], settings | listen)
         self.worker = create_peer("worker", ["work", TASKS, "--concurrency", "4"], {})
         self.port = self.requester.port
 
@@ -101,11 +105,16 @@ class Network:
     def log(self):
         return Path("requester/log").read_text() + Path("worker/log").read_text()
 
-    def exchange(self, method, path, body=None):
-        headers = {"Authorization": "Bearer " + Path("requester/data/access.key").read_text().strip()}
+    def send(self, method, path, body=None, key=None, headers=()):
+        """Returns the status and the body of the response. The default key is the administrator's."""
+        key = key or Path("requester/data/access.key").read_text().strip()
+        headers = {"Authorization": f"Bearer {key}", **dict(headers)}
         if isinstance(body, bytes):
             headers["Content-Type"] = "application/octet-stream"
-        status, answer = http.exchange(self.port, method, path, body, headers)
+        return http.exchange(self.port, method, path, body, headers)
+
+    def exchange(self, method, path, body=None):
+        status, answer = self.send(method, path, body)
         assert status < 300, f"{method} {path}: {status} {answer[:500]}"
         return answer
 
@@ -142,6 +151,8 @@ class Work:
     def __init__(self, network):
         self.network = network
         self.results = {}
+        # Only the jobs that are killed run twice.
+        self.runs = {"split": 3, "reverse": 10, "reverse-later": 2, "hold-0": 1, "hold-1": 2, "hold-2": 2}
 
     def submit_file(self, work_type):
         file = random.Random(len(self.results)).randbytes(4 * 300_000)
@@ -204,5 +215,82 @@ class Work:
         lines = map(json.loads, network.exchange("GET", f"batches/{self.batch}/results").splitlines())
         assert {line["item"]: line["result"] for line in lines} == {1: 0, 2: 1, 3: 2}
         assert network.rewards() == 12 * REWARD
-        # Only the two jobs that were killed have run twice.
-        assert runs() == {"split": 3, "reverse": 10, "reverse-later": 2, "hold-0": 1, "hold-1": 2, "hold-2": 2}
+        assert runs() == self.runs
+
+
+class WorkWithRemovedOptions(Work):
+    """Adds jobs and a schedule with readers, preferredWorker and policy, and batches with common members."""
+
+    def submit_with_key(self, **options):
+        job = {"type": "double", "payload": 23, "labels": {"order": "7"}, **options}
+        status, answer = self.network.send("POST", "jobs", job, headers={"Idempotency-Key": "order-7"})
+        return status, json.loads(answer)
+
+    def submit_batch(self, work_type, query=""):
+        batch = {"type": work_type, "common": {"dividend": 6}, "items": [{"divisor": 2}, {"divisor": 0}]}
+        return self.network.call("POST", f"batches?maxAttempts=1{query}", batch)["id"]
+
+    def reader_sees(self, job):
+        return self.network.send("GET", f"jobs/{job}/payload", key=READER_KEY)[0] == 200
+
+    def awards(self, job):
+        events = self.network.call("GET", f"jobs/{job}/events")["items"]
+        return [event.get("choice") for event in events if event["kind"] == "AWARDED"]
+
+    def scheduled_jobs(self):
+        return {job["id"] for job in self.network.call("GET", "jobs?label=from=shared&status=SUCCEEDED")["items"]}
+
+    def begin(self):
+        super().begin()
+        network = self.network
+        [worker] = [peer for peer, (name, _) in self.members.items() if name == "worker"]
+        self.options = {"readers": ["rita"], "preferredWorker": worker, "policy": "FAIR"}
+
+        self.keyed = self.submit_with_key(**self.options)[1]["id"]
+        self.results[self.keyed] = b"46"
+        assert self.reader_sees(self.keyed)
+        job = {"type": "divide", "payload": {"dividend": 1, "divisor": 1}, "labels": {"from": "shared"}}
+        network.call("PUT", "schedules/shared", {"cron": "*/2 * * * * *", "job": job | self.options})
+
+        self.failed_batch = self.submit_batch("divide")
+        network.await_status(self.failed_batch, "FAILED")
+        self.batch_results = network.exchange("GET", f"batches/{self.failed_batch}/results")
+        assert [json.loads(line).get("result") for line in self.batch_results.splitlines()].count(3) == 1
+        self.expanded_batch = self.submit_batch("unserved")
+        until("the batch has its children", lambda: network.children(self.expanded_batch) == 2 * ["QUEUED"])
+        self.unexpanded_batch = self.submit_batch("divide", f"&after={self.keyed}")
+
+        self.awarded = network.submit("hold", 3, **self.options)
+        self.results[self.awarded] = b"3"
+        self.runs["hold-3"] = 2
+        until("the preferred worker runs the job", lambda: runs()["hold-3"])
+        assert self.awards(self.awarded) == ["PREFERRED"]
+
+    def check_state(self):
+        super().check_state()
+        network = self.network
+        assert not self.reader_sees(self.keyed)
+        assert self.awards(self.awarded)[0] is None
+
+        assert self.submit_with_key(**self.options)[0] == 400
+        status, problem = self.submit_with_key()
+        assert status == 409 and self.keyed in str(problem), problem
+        assert [job["id"] for job in network.call("GET", "jobs?label=order=7")["items"]] == [self.keyed]
+
+        assert network.call("GET", "schedules/shared")["job"]["type"] == "divide"
+        earlier_jobs = self.scheduled_jobs()
+        until("the schedule with removed options runs again", lambda: self.scheduled_jobs() - earlier_jobs)
+
+        assert network.exchange("GET", f"batches/{self.failed_batch}/results") == self.batch_results
+        status, problem = network.send("POST", f"jobs/{self.failed_batch}/retry")
+        assert status == 409 and b"common members" in problem, problem
+        self.check_failure(self.expanded_batch, 2 * ["CANCELLED"])
+
+    def finish(self):
+        super().finish()
+        self.check_failure(self.unexpanded_batch, [])
+
+    def check_failure(self, batch, children):
+        self.network.await_status(batch, "FAILED")
+        assert "common members" in self.network.call("GET", f"jobs/{batch}")["failure"]["detail"]
+        assert self.network.children(batch) == children

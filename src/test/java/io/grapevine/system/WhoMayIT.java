@@ -234,6 +234,14 @@ class WhoMayIT {
   }
 
   @Test
+  void keyWithTheRightReadListsNoJob() {
+    for (String list : List.of(JOBS, JOBS + "?search=secret", JOBS + "?parent=" + ofAda.batch())) {
+      assertThat(ada.get(list).body()).contains("\"submitter\"");
+      assertThat(user("`read`").get(list).body()).doesNotContain("\"submitter\"");
+    }
+  }
+
+  @Test
   void streamOfAllJobsHasOnlyTheJobsOfItsClient() {
     User ben = user("`submit`");
     HttpRequest follow = ben.request("GET", JOBS + "/events", "").build();

@@ -3,13 +3,16 @@ package io.grapevine.service;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.starter.settings.SettingsCheck;
 import io.grapevine.starter.settings.StartupException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
+import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -89,12 +92,16 @@ public class SettingsCheckTest {
       String argument, @Nullable String advice) throws IOException {
     String yaml =
         "grapevine.process.commands.convert:\n  arguments: [ffmpeg, %s]".formatted(argument);
+
+    assertThat(mistakesOfYaml(yaml)).matches(advice == null ? "" : ".*" + advice + "[.,].*");
+  }
+
+  private static String mistakesOfYaml(String yaml) throws IOException {
     StandardEnvironment environment = environment(Map.of(), Map.of());
     new YamlPropertySourceLoader()
         .load("file", new ByteArrayResource(yaml.getBytes(UTF_8)))
         .forEach(environment.getPropertySources()::addFirst);
-
-    assertThat(mistakes(environment)).matches(advice == null ? "" : ".*" + advice + "[.,].*");
+    return mistakes(environment);
   }
 
   private static String mistakesOfVariable(String name) {
@@ -292,22 +299,99 @@ public class SettingsCheckTest {
         .isEqualTo("There is no setting worker.processors. See docs/reference/settings.md.");
   }
 
-  @Test
-  void portMappingIsRefusedWithAdviceUnlessItIsOff() {
-    assertThat(mistakes("grapevine.network.port-mapping=true")).contains("removed", "your router");
-    assertThat(mistakes("grapevine.network.port-mapping=false")).isEmpty();
+  @ParameterizedTest
+  @CsvSource({
+    "jobs.allowed-workers, 12D3KooW, Invite each worker",
+    "jobs.keep-all-outcomes, true, add requester",
+    "jobs.max-timeout, 1h, always 365 days",
+    "jobs.max-timeout, soon, always 365 days",
+    "network.access.allowed-networks, 10.0.0.0/8, denied-networks",
+    "network.access.allowed-peers, 12D3KooW, grapevine remove",
+    "network.access.denied-peers, 12D3KooW, grapevine remove",
+    "network.access.denied-peers, ${UNSET}, grapevine remove",
+    "network.port-mapping, true, your router",
+    "rest.client-header, X-User, always X-Client-Id",
+    "rest.client-header, '', always X-Client-Id",
+    "rest.event-stream-heartbeat, 5s, always 15 seconds",
+    "web-scrape.browser, chromium, renders",
+    "work-type-jars, jars, starter",
+    "worker.allowed-requesters, ada@12D3KooW, as workers only",
+    "worker.only-when-idle, true, grapevine.worker.hours",
+    "worker.only-when-idle, ${UNSET:true}, grapevine.worker.hours",
+    "worker.result-retention, 1h, for 7 days"
+  })
+  void removedSettingIsRefusedWithAdviceInEveryForm(String setting, String value, String advice) {
+    String name = "grapevine." + setting;
+
+    assertThat(mistakesInEveryForm(name, value))
+        .allSatisfy((_, said) -> assertThat(said).contains(name + " has been removed.", advice));
+    assertThat(mistakesInEveryForm(name + "[0]", value))
+        .allSatisfy((_, said) -> assertThat(said).contains(name + " has been removed.", advice));
   }
 
-  @Test
-  void scraperBrowserIsRefusedWithAdvice() {
-    assertThat(mistakes("grapevine.web-scrape.browser=chromium")).contains("removed", "renders");
+  @ParameterizedTest
+  @CsvSource({
+    "jobs.allowed-workers, ''",
+    "jobs.keep-all-outcomes, false",
+    "jobs.max-timeout, 365d",
+    "jobs.max-timeout, 8760h",
+    "network.access.allowed-networks, ''",
+    "network.access.allowed-peers, ''",
+    "network.access.denied-peers, ${UNSET:}",
+    "network.port-mapping, false",
+    "rest.client-header, x-client-id",
+    "rest.event-stream-heartbeat, PT15S",
+    "rest.event-stream-heartbeat, ${UNSET:15s}",
+    "web-scrape.browser, ''",
+    "work-type-jars, ''",
+    "worker.allowed-requesters, ''",
+    "worker.only-when-idle, off",
+    "worker.result-retention, P7D"
+  })
+  void removedSettingIsAcceptedWithItsOldDefaultInEveryForm(String setting, String value) {
+    assertThat(mistakesInEveryForm("grapevine." + setting, value))
+        .allSatisfy((_, said) -> assertThat(said).isEmpty());
   }
 
-  @Test
-  void workTypeJarsAreRefusedWithAdviceInEveryForm() {
-    assertThat(mistakes("grapevine.work-type-jars=jars")).contains("removed", "starter");
-    assertThat(mistakes("grapevine.work-type-jars[0]=a.jar")).contains("starter");
-    assertThat(mistakesOfVariable("GRAPEVINE_WORK_TYPE_JARS")).contains("starter");
-    assertThat(mistakesOfVariable("GRAPEVINE_WORKTYPEJARS_0")).contains("starter");
+  @ParameterizedTest
+  @CsvSource({"'[]', false", "'[12D3KooW]', true"})
+  void removedListInYamlIsRefusedUnlessItIsEmpty(String list, boolean isRefused)
+      throws IOException {
+    assertThat(mistakesOfYaml("grapevine.jobs.allowed-workers: " + list))
+        .matches(isRefused ? ".* has been removed.*" : "");
+  }
+
+  /** The mistakes of one setting, by the way in which it is given. */
+  private static Map<String, String> mistakesInEveryForm(String name, String value) {
+    StandardEnvironment commandLine = environment(Map.of(), Map.of());
+    commandLine
+        .getPropertySources()
+        .addFirst(new SimpleCommandLinePropertySource("--%s=%s".formatted(name, value)));
+    String variable = name.toUpperCase(Locale.ROOT).replace("[0]", ".0").replace('.', '_');
+    return Map.of(
+        "file",
+        mistakes(name + "=" + value),
+        "command line",
+        mistakes(commandLine),
+        "starter",
+        mistakesInAnApplication(commandLine),
+        "variable",
+        mistakes(environment(Map.of(variable.replace("-", ""), value), Map.of())),
+        "legacy variable",
+        mistakes(environment(Map.of(variable.replace('-', '_'), value), Map.of())));
+  }
+
+  private static String mistakesInAnApplication(StandardEnvironment environment) {
+    try {
+      new SettingsCheck()
+          .bindEmbedded(
+              environment,
+              StreamSupport.stream(
+                      ConfigurationPropertySources.get(environment).spliterator(), false)
+                  .toList());
+      return "";
+    } catch (StartupException failure) {
+      return String.valueOf(failure.getMessage());
+    }
   }
 }

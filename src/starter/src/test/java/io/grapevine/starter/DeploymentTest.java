@@ -311,6 +311,16 @@ class DeploymentTest {
   }
 
   @Test
+  void removedSettingStopsTheApplicationUnlessItHasItsOldDefault() {
+    String setting = "grapevine.worker.allowed-requesters";
+
+    assertThatThrownBy(() -> start("a", NewVersion.class, setting + "[0]=ada@12D3KooW"))
+        .rootCause()
+        .hasMessageStartingWith(setting + " has been removed.");
+    assertThat(start("a", NewVersion.class, setting + "=${UNSET:}").isRunning()).isTrue();
+  }
+
+  @Test
   void renamedApplicationHasItsScheduleOnceAndStillPaused() {
     try (var old = start("a", OldVersion.class, "spring.application.name=shop")) {
       jobs(old).setSchedulePaused("leap", true);

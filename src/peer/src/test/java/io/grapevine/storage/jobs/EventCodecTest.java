@@ -104,6 +104,16 @@ class EventCodecTest {
   }
 
   @Test
+  void awardToAPreferredWorkerIsDecodedWithoutAReason() {
+    String current = EventCodec.encode(samples().get(2));
+    String stored = current.replaceFirst("}$", ",\"reason\":\"%s\"}");
+
+    assertThat(EventCodec.decode(stored.formatted("PREFERRED"))).isEqualTo(samples().get(2));
+    assertThat(((JobEvent.Awarded) EventCodec.decode(stored.formatted("SOONEST"))).reason())
+        .isEqualTo(ChoiceReason.SOONEST);
+  }
+
+  @Test
   void tokenIsStoredButIsInNoTextForALog() {
     AwardToken token = new AwardToken(1_234_567_890_123L, 9_876_543_210_987L);
     var award =

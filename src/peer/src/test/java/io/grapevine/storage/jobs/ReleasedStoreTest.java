@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.directory.WorkCatalog;
@@ -12,6 +13,8 @@ import io.grapevine.coordination.queue.Queues;
 import io.grapevine.coordination.queue.Queues.Earnings;
 import io.grapevine.coordination.schedule.Cron;
 import io.grapevine.coordination.schedule.Schedule;
+import io.grapevine.coordination.store.EventCodec;
+import io.grapevine.coordination.store.JobQuery;
 import io.grapevine.coordination.tree.Child;
 import io.grapevine.coordination.tree.ChildList;
 import io.grapevine.coordination.tree.ChildPolicy;
@@ -170,6 +173,96 @@ class ReleasedStoreTest {
         SqlJobStore store = open(database)) {
       assertThat(store.isCancelledByPredecessor(JobSamples.job(5))).isFalse();
       assertThat(store.isCancelledByPredecessor(JobSamples.job(6))).isTrue();
+    }
+  }
+
+  @Test
+  void formerReaderNoLongerSeesTheJob() {
+    try (Database database = Database.open(DatabaseConfig.of(url));
+        SqlJobStore store = open(database)) {
+      Job shared = store.find(JobSamples.job(6)).orElseThrow();
+
+      assertThat(Caller.named("ben").mayUse(shared.spec())).isFalse();
+      assertThat(store.list(JobQuery.builder(100).caller(Caller.named("ben")).build()).jobs())
+          .isEmpty();
+      assertThat(store.list(JobQuery.builder(100).caller(Caller.named("ada")).build()).jobs())
+          .extracting(Job::id)
+          .contains(shared.id());
+    }
+  }
+
+  @Test
+  void jobAndScheduleIgnoreTheirRemovedOptions() throws SQLException {
+    String removed =
+        "\"readers\":[{\"name\":\"ben\"}],\"policy\":\"FAIR\",\"preferredWorker\":\"%s\","
+            .formatted(JobSamples.peer(5));
+    UnaryOperator<String> add = event -> event.replace("\"priority\"", removed + "\"priority\"");
+    rewriteSubmission(WAITING.job(), add);
+    try (var old = DriverManager.getConnection(url);
+        var update = old.prepareStatement("UPDATE schedules SET template = ?")) {
+      update.setString(1, add.apply(EventCodec.encode(StoredJobs.submitted(4))));
+      update.executeUpdate();
+    }
+
+    try (Database database = Database.open(DatabaseConfig.of(url));
+        SqlJobStore store = open(database)) {
+      assertThat(store.find(WAITING.job()).orElseThrow().spec().options())
+          .isEqualTo(WAITING.spec().options());
+      Schedule schedule = storageOf(store).schedules().find(NIGHTLY).orElseThrow();
+      assertThat(requireNonNull(schedule.definition()).job())
+          .isEqualTo(StoredJobs.submitted(4).spec());
+    }
+  }
+
+  /** The clock stands still and no worker runs, so only the migration can make the parent due. */
+  @Test
+  void expandedBatchWithCommonMembersIsDueAtOnceAndStops() throws SQLException, IOException {
+    rewriteSubmission(PARENT, event -> event.replace("text/plain", ListTypes.COMMON_ITEMS));
+    try (var old = DriverManager.getConnection(url);
+        var update =
+            old.prepareStatement("UPDATE submissions SET payload_type = ? WHERE job = ?")) {
+      update.setString(1, ListTypes.COMMON_ITEMS);
+      update.setBytes(2, Columns.id(PARENT));
+      update.executeUpdate();
+    }
+
+    try (Database database = Database.open(DatabaseConfig.of(url));
+        SqlJobStore store = open(database)) {
+      var due =
+          store
+              .backend
+              .trees
+              .sql("due_parents")
+              .with("now", JobSamples.START)
+              .with("self", StoredJobs.SELF)
+              .with("now_millis", JobSamples.START.toEpochMilli());
+      assertThat(store.backend.trees.scan(due, JobTables::id)).containsExactly(PARENT);
+
+      takeStep(store.backend, PARENT);
+
+      assertThat(
+              TestSql.reads(database)
+                  .sql("SELECT state FROM fan_outs WHERE stopping = 1")
+                  .query(String.class)
+                  .single())
+          .contains("no longer support common members");
+      assertThat(store.result(JobSamples.job(11))).isPresent();
+    }
+  }
+
+  /** Changes a job's stored submission before the migration, and renews its checksum. */
+  private void rewriteSubmission(JobId job, UnaryOperator<String> change) throws SQLException {
+    try (var old = DriverManager.getConnection(url);
+        var select = old.prepareStatement("SELECT submission FROM submissions WHERE job = ?");
+        var update = old.prepareStatement("UPDATE submissions SET submission = ? WHERE job = ?")) {
+      select.setBytes(1, Columns.id(job));
+      try (var row = select.executeQuery()) {
+        assertThat(row.next()).isTrue();
+        String line = row.getString(1).strip();
+        update.setString(1, StoredJobs.line(0, change.apply(line.substring(line.indexOf('{')))));
+      }
+      update.setBytes(2, Columns.id(job));
+      update.executeUpdate();
     }
   }
 
