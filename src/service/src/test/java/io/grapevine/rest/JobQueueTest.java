@@ -3,6 +3,7 @@ package io.grapevine.rest;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import com.sun.net.httpserver.HttpServer;
 import io.grapevine.coordination.JobRequest;
@@ -16,6 +17,7 @@ import io.grapevine.job.JobOptions;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.service.GrapevineService;
+import io.grapevine.starter.Peer;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.TestSql;
 import io.grapevine.testing.FakeCoordinationService.Peers;
@@ -38,6 +40,7 @@ import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -47,8 +50,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.SpringApplication;
 import org.springframework.context.ConfigurableApplicationContext;
 import tools.jackson.databind.JsonNode;
@@ -145,6 +150,20 @@ class JobQueueTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"status=SUCCEEDED", "type=echo", "label=test=followed", "worker=SELF"})
+  @Timeout(30)
+  void streamOfAllJobsObeysTheFilter(String filter) throws Exception {
+    HttpRequest follow = to(ADA, "jobs/events?" + filter.replace("SELF", self())).build();
+    try (Stream<String> lines = HTTP.send(follow, BodyHandlers.ofLines()).body()) {
+      String other = unserved("'labels':{'test':'ignored'}");
+      String wanted = echo("1", "'labels':{'test':'followed'}");
+
+      assertThat(lines.filter(line -> line.contains(other) || line.contains(wanted)).findFirst())
+          .hasValueSatisfying(first -> assertThat(first).contains(wanted));
+    }
+  }
+
   @Test
   void backoffShowsTheNextAttempt() {
     String id = echo("{'failFirst':1}", "'backoff':{'initial':'1h'}");
@@ -154,6 +173,19 @@ class JobQueueTest {
         .isAfterOrEqualTo(time(job, "/submittedAt").plus(Duration.ofHours(1)));
     assertThat(text(job, "/backoff/max")).isEqualTo("PT6H");
     assertThat(eventKinds(id)).endsWith("DEFERRED");
+  }
+
+  @Test
+  void backoffStopsDoublingAtItsMaximum() {
+    String id = echo("{'failFirst':2}", "'backoff':{'initial':'1h','max':'80m'}");
+    awaitStatus(id, "SCHEDULED");
+
+    call(ADA, "POST", "jobs/" + id + "/run", "", 202);
+
+    await().atMost(PATIENCE).until(() -> get("jobs/" + id, "Job").path("attempts").size() == 2);
+    JsonNode job = awaitStatus(id, "SCHEDULED");
+    assertThat(Duration.between(time(job, "/submittedAt"), time(job, "/nextAttemptAt")))
+        .isBetween(Duration.ofMinutes(80), Duration.ofMinutes(90));
   }
 
   @Test
@@ -327,6 +359,63 @@ class JobQueueTest {
     assertScheduleKeepsOrRefuses(option, job);
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"timeout", "attemptTimeout", "maxAttempts", "backoff"})
+  void retryTakesTheOptionFromItsQuery(String option) {
+    String dead = cancelled(unserved("'labels':{}"));
+    JsonNode value = sampleOf(option, dead);
+
+    JsonNode retry =
+        call(ADA, "POST", "jobs/" + dead + "/retry?" + parameterOf(option, value), "", 202);
+
+    assertThat(get("jobs/" + text(retry, "/id"), "Job").path(option)).isEqualTo(value);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "runAt, Scheduled for",
+    "delay, Scheduled for",
+    "after, EARLIER",
+    "afterAny, EARLIER"
+  })
+  void batchIsHeldBackByTheOption(String option, String reason) {
+    String earlier = unserved("'labels':{}");
+
+    String batch = batch("type=echo&" + parameterOf(option, sampleOf(option, earlier)));
+
+    awaitReason(batch, reason.replace("EARLIER", earlier));
+  }
+
+  @Test
+  void batchWaitsForItsConcurrencyKeyOnlyAtTheLimit() {
+    String query = "type=none&concurrencyKey=batches&concurrencyLimit=2";
+    awaitStatus(batch(query), "RUNNING");
+    awaitStatus(batch(query), "RUNNING");
+
+    awaitReason(batch(query), "concurrency key `batches`");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "labels",
+    "priority",
+    "attemptTimeout",
+    "maxAttempts",
+    "backoff",
+    "delivery",
+    "requirements",
+    "workers"
+  })
+  void itemGetsTheOptionFromTheQueryOfItsBatch(String option) {
+    JsonNode value = sampleOf(option, "");
+
+    String batch = batch("type=none&" + parameterOf(option, value));
+
+    List<String> items =
+        await().atMost(PATIENCE).until(() -> listed("parent=" + batch), it -> !it.isEmpty());
+    assertThat(get("jobs/" + items.getFirst(), "Job").path(option)).isEqualTo(value);
+  }
+
   private static void assertScheduleKeepsOrRefuses(String option, ObjectNode job) {
     String schedule = "{'cron':'0 3 1 1 *','job':%s}".formatted(job);
     if (Set.of("runAt", "delay", "after", "afterAny", "payloadFrom", "uniqueKey")
@@ -429,6 +518,43 @@ class JobQueueTest {
     assertThat(values(get("schedules", "SchedulePage"), "name")).contains("often");
     call(ADA, "DELETE", path, "", 204);
     call(ADA, "GET", path, "", 404);
+  }
+
+  @Test
+  void scheduleCanBeCreatedPausedAndFiresInItsZone() {
+    String path = "schedules/tokyo";
+    String schedule =
+        "{'cron':'0 3 1 1 *','zone':'Asia/Tokyo','paused':%s,'job':{'type':'echo','payload':1}}";
+
+    assertThat(text(call(ADA, "PUT", path, schedule.formatted(true), 201), "/nextRunAt")).isEmpty();
+    assertThat(text(call(ADA, "PUT", path, schedule.formatted(false), 200), "/nextRunAt"))
+        .endsWith("-12-31T18:00:00Z");
+  }
+
+  @Test
+  void administratorReplacesTheScheduleOfTheNamedSubmitter() {
+    String path = "schedules/replaced";
+    call(ADA, "PUT", path, YEARLY, 201);
+
+    call(ADMIN, "PUT", path + "?submitter=ada", YEARLY.replace("0 3", "0 4"), 200);
+
+    assertThat(text(get(path, "Schedule"), "/nextRunAt")).endsWith("T04:00:00Z");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"queues, QueuePage, type", "schedules, SchedulePage, name"})
+  void listIsPaged(String list, String schema, String member) {
+    for (String name : List.of("paged-" + list + "-1", "paged-" + list + "-2")) {
+      call(ADA, "PUT", "schedules/" + name, YEARLY, 201);
+    }
+
+    JsonNode first = get(list + "?limit=1", schema);
+    JsonNode rest = get(list + "?cursor=" + text(first, "/nextCursor"), schema);
+
+    assertThat(values(first, member)).hasSize(1);
+    assertThat(values(rest, member))
+        .isNotEmpty()
+        .doesNotContainAnyElementsOf(values(first, member));
   }
 
   @Test
@@ -902,6 +1028,104 @@ UNION ALL VALUES ('', 'MACHINE:%1$s', 'one', 1, 1), ('', 'MACHINE:%1$s', 'other'
     assertThat(listed("label=test=once")).isEmpty();
   }
 
+  /**
+   * The parameters that the contract gives to each call. Other tests cover the paging, the filters
+   * that only the list has, and {@code retried}, which is always false in a retry.
+   */
+  static Stream<Arguments> filtersOfTheContract() {
+    return Stream.of("GET jobs", "POST jobs/cancel", "POST jobs/retry", "POST jobs/delete")
+        .map(call -> call.split(" "))
+        .flatMap(
+            call ->
+                Contract.queryParameters(call[0], "/api/v1/" + call[1]).orElseThrow().stream()
+                    .filter(name -> !name.matches("limit|cursor|parent|search"))
+                    .filter(name -> !(name.equals("retried") && call[1].equals("jobs/retry")))
+                    .map(name -> arguments(call[0], call[1], name)));
+  }
+
+  @ParameterizedTest
+  @MethodSource("filtersOfTheContract")
+  void filterSelectsAJobOnlyIfItMatches(String method, String path, String filter) {
+    boolean isRetrying = path.matches("jobs|jobs/cancel");
+    String key = UUID.randomUUID().toString();
+    String earlier = echo("1", "'labels':{}");
+    String options =
+        "'labels':{'test':'%s','size':'S'},'concurrencyKey':'%s','afterAny':['%s']"
+            .formatted(key, key, earlier);
+    String id =
+        echo(isRetrying ? "{'failFirst':1}" : FAILS, options + ",'backoff':{'initial':'1h'}");
+    await()
+        .atMost(PATIENCE)
+        .pollInterval(Duration.ofMillis(10))
+        .until(() -> get("jobs/" + id, "Job").hasNonNull("error"));
+    JsonNode job = awaitStatus(id, isRetrying ? "SCHEDULED" : "FAILED");
+    Instant at = time(job, "/submittedAt");
+    record Values(Object matching, Object other) {}
+    Values values =
+        switch (filter) {
+          case "status" -> new Values(text(job, "/status"), isRetrying ? "QUEUED" : "EXPIRED");
+          case "label" -> new Values("size=S", "size=L");
+          case "type" -> new Values("echo", "none");
+          case "worker" -> new Values(self(), Peers.numbered(1));
+          case "submittedAfter" -> new Values(at.minusSeconds(1), at.plusSeconds(1));
+          case "submittedBefore" -> new Values(at.plusSeconds(1), at.minusSeconds(1));
+          case "submitter" -> new Values("ada", "bob");
+          case "concurrencyKey" -> new Values(key, "other");
+          case "retried" -> new Values(false, true);
+          case "retrying" -> new Values(isRetrying, !isRetrying);
+          case "error" -> new Values(URLEncoder.encode(text(job, "/error"), UTF_8), "other");
+          case "after" -> new Values(earlier, id);
+          default -> throw new AssertionError("Add values for the filter " + filter + ".");
+        };
+    String query = "%s?label=test=%s&%s=".formatted(path, key, filter);
+    int status = path.matches("jobs|jobs/delete") ? 200 : 202;
+
+    assertThat(call(ADA, method, query + values.other(), "", status).path("items")).isEmpty();
+    assertThat(call(ADA, method, query + values.matching(), "", status).path("items")).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"cancel, 202", "delete, 200"})
+  void callByFilterChangesOnlyThePageAfterItsCursor(String action, int status) {
+    List<String> ids =
+        Stream.generate(() -> unserved("'labels':{'page':'%s'}".formatted(action)))
+            .limit(3)
+            .map(id -> action.equals("delete") ? cancelled(id) : id)
+            .toList();
+    String query = "?limit=1&label=page=" + action;
+    String cursor = text(get("jobs" + query, "JobPage"), "/nextCursor");
+
+    JsonNode page = call(ADA, "POST", "jobs/" + action + query + "&cursor=" + cursor, "", status);
+
+    assertThat(values(page, "id")).containsExactly(ids.get(1));
+  }
+
+  @Test
+  void outcomeIsListedOnlyIfItMatchesEachFilter() {
+    Instant before = Instant.now().minusSeconds(1);
+    String withoutWorker = cancelled(unserved("'labels':{}"));
+    String id = echo("1", "'labels':{}");
+    await()
+        .atMost(PATIENCE)
+        .until(() -> outcomes("requester=" + self()).containsAll(List.of(withoutWorker, id)));
+
+    assertThat(outcomes("status=SUCCEEDED&type=echo&worker=%s&since=%s".formatted(self(), before)))
+        .contains(id);
+    assertThat(
+            List.of(
+                "status=FAILED",
+                "type=none",
+                "requester=" + Peers.numbered(1),
+                "worker=" + Peers.numbered(1),
+                "since=" + before.plus(Duration.ofHours(1))))
+        .filteredOn(filter -> outcomes(filter).contains(id))
+        .isEmpty();
+  }
+
+  private static List<String> outcomes(String query) {
+    return values(get("outcomes?" + query, "OutcomePage"), "jobId");
+  }
+
   @Test
   void callsByFilterObeyEveryFilter() {
     String label = "'labels':{'test':'group'}";
@@ -986,6 +1210,25 @@ UNION ALL VALUES ('', 'MACHINE:%1$s', 'one', 1, 1), ('', 'MACHINE:%1$s', 'other'
     return text(call(ADA, "POST", "jobs", job, 202), "/id");
   }
 
+  /** Submits a job that keeps waiting, because no worker does its type. */
+  private static String unserved(String options) {
+    return text(
+        call(ADA, "POST", "jobs", "{'type':'none','payload':1," + options + "}", 202), "/id");
+  }
+
+  private static String batch(String query) {
+    return text(call(ADA, "POST", "batches?" + query, "{'items':[1]}", 202), "/id");
+  }
+
+  private static String self() {
+    return peer.getBean(Peer.class).peerId().toString();
+  }
+
+  private static String cancelled(String id) {
+    cancel(id);
+    return text(awaitStatus(id, "CANCELLED"), "/id");
+  }
+
   private static void cancel(String id) {
     call(ADA, "POST", "jobs/" + id + "/cancel", "", 202);
   }
@@ -993,6 +1236,7 @@ UNION ALL VALUES ('', 'MACHINE:%1$s', 'one', 1, 1), ('', 'MACHINE:%1$s', 'other'
   private static JsonNode awaitStatus(String id, String status) {
     return await()
         .atMost(PATIENCE)
+        .pollInterval(Duration.ofMillis(10))
         .until(() -> get("jobs/" + id, "Job"), job -> text(job, "/status").equals(status));
   }
 

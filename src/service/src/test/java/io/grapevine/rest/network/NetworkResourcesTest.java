@@ -169,7 +169,7 @@ class NetworkResourcesTest extends RestTest {
     Job job = service.given("echo", "1", Map.of());
     for (Job each :
         List.of(service.given("echo", "2", Map.of()), service.given("echo", "3", Map.of()), job)) {
-      service.ledger().append(succeeded(each), JobStories.NOW);
+      service.ledger().append(succeeded(each, 1), JobStories.NOW);
     }
 
     JsonNode first = json(get("/api/v1/outcomes?limit=2"));
@@ -218,9 +218,21 @@ class NetworkResourcesTest extends RestTest {
   }
 
   @Test
+  void totalsHaveNoMoreRowsThanTheLimit() throws Exception {
+    for (int worker = 1; worker <= 2; worker++) {
+      service
+          .ledger()
+          .append(succeeded(service.given("echo", "1", Map.of()), worker), JobStories.NOW);
+    }
+
+    assertThat(json(get("/api/v1/outcomes/totals?by=worker")).path("items")).hasSize(2);
+    assertThat(json(get("/api/v1/outcomes/totals?by=worker&limit=1")).path("items")).hasSize(1);
+  }
+
+  @Test
   void ledgerIsSummedUp() throws Exception {
     Job job = service.given("echo", "1", Map.of());
-    service.ledger().append(succeeded(job), JobStories.NOW);
+    service.ledger().append(succeeded(job, 1), JobStories.NOW);
 
     JsonNode byWorker = json(get("/api/v1/outcomes/totals?by=worker"));
     JsonNode byRequester = json(get("/api/v1/outcomes/totals?by=requester&limit=1"));
@@ -249,14 +261,14 @@ class NetworkResourcesTest extends RestTest {
         self);
   }
 
-  private static OutcomeEnvelope succeeded(Job job) {
+  private static OutcomeEnvelope succeeded(Job job, int worker) {
     return new OutcomeEnvelope(
         Bytes.wrap(new byte[] {'a', 'b', 'c'}),
         List.of(
             JobStories.succeeded(
                 job,
                 new AttemptId(job.id(), 1),
-                1,
+                worker,
                 Content.of(Content.JSON, new byte[] {'{', '}'}))));
   }
 }
