@@ -16,11 +16,18 @@ import io.grapevine.client.JobStatus;
 import io.grapevine.client.ScheduleInfo;
 import io.grapevine.client.WorkException;
 import io.grapevine.job.BackoffPolicy;
+import io.grapevine.job.Concurrency;
+import io.grapevine.job.Delivery;
 import io.grapevine.job.JobOptions;
+import io.grapevine.job.selection.Comparison;
+import io.grapevine.job.selection.Requirement;
+import io.grapevine.job.selection.Requirements;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.List;
 import java.util.NoSuchElementException;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -129,6 +136,44 @@ class PeerJobClientTest {
   }
 
   @Test
+  void builderGivesItsOptionsToTheStoredJob() {
+    Instant tomorrow = Instant.now().plus(Duration.ofDays(1));
+    var self = context.getBean(Peer.class).peerId();
+
+    JobId id =
+        jobs.job("echo", 1)
+            .runAt(tomorrow)
+            .concurrencyKey("pairs", 2)
+            .backoff(Duration.ofSeconds(3), Duration.ofSeconds(4))
+            .atMostOnce()
+            .attemptTimeout(Duration.ofSeconds(5))
+            .require("gpus", JobBuilder.Comparison.AT_LEAST, "1")
+            .prefer("zone", JobBuilder.Comparison.EQUALS, "eu")
+            .workers(self.toString())
+            .submit();
+
+    assertThat(options(id))
+        .extracting(
+            JobOptions::runAt,
+            JobOptions::concurrency,
+            JobOptions::backoff,
+            JobOptions::delivery,
+            JobOptions::attemptTimeout,
+            JobOptions::requirements,
+            JobOptions::workers)
+        .containsExactly(
+            tomorrow,
+            new Concurrency("pairs", 2),
+            new BackoffPolicy(Duration.ofSeconds(3), Duration.ofSeconds(4)),
+            Delivery.AT_MOST_ONCE,
+            Duration.ofSeconds(5),
+            new Requirements(
+                List.of(new Requirement("gpus", Comparison.AT_LEAST, "1")),
+                List.of(new Requirement("zone", Comparison.EQUALS, "eu"))),
+            Set.of(self));
+  }
+
+  @Test
   void builderAcceptsEachOfItsConstants() {
     JobBuilder job = jobs.job("echo", 1).atMostOnce();
     for (var priority : JobBuilder.Priority.values()) {
@@ -207,6 +252,15 @@ class PeerJobClientTest {
   }
 
   @Test
+  void selectionByConcurrencyKeyHasOnlyTheJobsWithThatKey() {
+    JobId wanted = jobs.job("echo", 1).concurrencyKey("wanted").submit();
+    jobs.job("echo", 2).concurrencyKey("other").submit();
+
+    assertThat(jobs.select().concurrencyKey("wanted").stream().map(JobInfo::id))
+        .containsExactly(wanted);
+  }
+
+  @Test
   void submitAllStoresNoJobIfOneIsRejected() {
     List<JobBuilder> both =
         List.of(jobs.job("pair", 1), jobs.job("pair", 2).timeout(Duration.ofDays(9_999)));
@@ -238,7 +292,9 @@ class PeerJobClientTest {
 
   @Test
   void scheduleIsManagedAtRunTime() throws Exception {
-    jobs.job("echo", 7).schedule("leap", RARELY, ZoneOffset.UTC);
+    jobs.job("echo", 7).schedule("leap", RARELY, ZoneOffset.ofHours(2));
+    assertThat(jobs.schedules().getFirst().nextRunAt().orElseThrow().toString())
+        .endsWith("-02-29T01:00:00Z");
     JobId id = jobs.runSchedule("leap").orElseThrow();
     assertThat(jobs.await(id, PATIENCE).as(Integer.class)).isEqualTo(7);
 

@@ -19,6 +19,7 @@ import io.grapevine.coordination.store.Retries;
 import io.grapevine.coordination.tree.ChildPolicy;
 import io.grapevine.coordination.tree.JobTrees;
 import io.grapevine.files.DiskFullException;
+import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.Concurrency;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
@@ -165,6 +166,43 @@ abstract class JobTreesContract {
     assertThat(store.list(StoredJobs.query(new JobQuery.Scope.Jobs())).jobs())
         .extracting(Job::id)
         .containsExactly(parent);
+  }
+
+  @Test
+  void childGetsTheOptionsOfItsEntry() {
+    tend();
+    String zone = "[{'attribute':'zone','is':'EQUALS','value':'eu'}]";
+    JobId parent =
+        split(
+            "{'type':'unserved','attemptTimeout':'2m','maxAttempts':4,'delivery':'AT_MOST_ONCE',"
+                + "'backoff':{'initial':'5s','max':'6s'},"
+                + "'requirements':{'hard':%s,'soft':%s}}\n".formatted(zone, zone));
+
+    await(() -> !children(parent).isEmpty());
+    List<Requirement> inZone = softRequirement().soft();
+    assertThat(children(parent).getFirst().spec().options())
+        .extracting(
+            JobOptions::attemptTimeout,
+            JobOptions::maxAttempts,
+            JobOptions::delivery,
+            JobOptions::backoff,
+            JobOptions::requirements)
+        .containsExactly(
+            Duration.ofMinutes(2),
+            4,
+            Delivery.AT_MOST_ONCE,
+            new BackoffPolicy(Duration.ofSeconds(5), Duration.ofSeconds(6)),
+            new Requirements(inZone, inZone));
+  }
+
+  @Test
+  void childWaitsForItsDelayAndEndsAtItsTimeout() {
+    tend();
+    JobId parent = split("{'type':'echo','delay':'1h'}\n{'type':'unserved','timeout':'100ms'}\n");
+
+    await(() -> children(parent).size() == 2);
+    assertThat(ended(children(parent).getLast().id()).status()).isEqualTo(JobStatus.REFUSED);
+    assertThat(children(parent).getFirst().status()).isEqualTo(JobStatus.SCHEDULED);
   }
 
   @Test
