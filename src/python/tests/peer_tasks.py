@@ -66,6 +66,12 @@ def invert_all(numbers: list[float]) -> list[float]:
     return fan_out(invert.options(max_attempts=1).job(number) for number in numbers)
 
 
+@task(backoff={"initial": "7s"})
+def tune(options: dict[str, Any]) -> list[Any]:
+    """Returns one child with these options."""
+    return fan_out([mirror.options(**options).job(1)])
+
+
 @task
 def store(data: Any = "nothing", table: str = "imports") -> dict[str, Any]:
     return {"data": data, "table": table}

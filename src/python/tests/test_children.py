@@ -3,6 +3,7 @@
 import asyncio
 import os
 import shutil
+import time
 from pathlib import Path
 from typing import Any
 from unittest.mock import ANY
@@ -69,6 +70,25 @@ def test_retry_reuses_the_successes_and_gives_the_others_its_options(client: Cli
     assert after["SUCCEEDED"]["id"] == before["SUCCEEDED"]["id"]
     assert [len(it["FAILED"]["attempts"]) for it in (before, after)] == [1, 2]
     assert job.state()["attempts"] == []
+
+
+def test_child_gets_the_options_of_its_task(client: Client) -> None:
+    gpu = [{"attribute": "gpu", "is": "EQUALS", "value": "yes"}]
+    options = {
+        "timeout": "PT1H",
+        "delay": "PT2H",
+        "backoff": {"initial": "PT1S", "max": "PT2S"},
+        "delivery": "AT_MOST_ONCE",
+        "requirements": {"hard": gpu, "soft": gpu},
+    }
+    job = client.submit("tune", options | {"attempt_timeout": "PT3H"})
+
+    deadline = time.monotonic() + PATIENCE
+    while not (children := list(job.children())):
+        assert time.monotonic() < deadline and not job.state()["error"]
+    expected = options | {"attemptTimeout": "PT3H"}
+    assert {name: children[0][name] for name in expected} == expected
+    job.cancel()
 
 
 def test_direct_call_runs_the_children_here_and_is_typed(inline: list[Any]) -> None:

@@ -9,7 +9,7 @@ import pickle
 import socket
 import subprocess
 from collections.abc import Iterator
-from datetime import timedelta
+from datetime import datetime, timedelta, timezone
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -17,8 +17,9 @@ from typing import Any
 import httpx
 import pytest
 
-from grapevine import AsyncClient, Client, GrapevineError, JobFailed, _async_client
+from grapevine import AsyncClient, Client, GrapevineError, JobFailed, _async_client, _tasks, task
 from grapevine._forms import JSON, Body
+from grapevine._option_types import Options
 from peer_tasks import mirror, read_page, store, store_all
 from support import PATIENCE, TESTS, Gate, api, connections_of
 
@@ -81,6 +82,44 @@ def test_options_reach_the_peer(client: Client, payload: Any) -> None:
     options = job.state()
     assert (options["maxAttempts"], options["attemptTimeout"], options["after"]) == (5, "PT2H", [first.id])
     assert options["labels"] == {"a_b": "c"}
+
+
+@pytest.mark.parametrize("payload", ["json", b"raw"])
+@pytest.mark.parametrize("option", Options.__annotations__)
+def test_option_of_the_decorator_reaches_the_job(
+    client: Client, monkeypatch: pytest.MonkeyPatch, closed_port: int, option: str, payload: Any
+) -> None:
+    monkeypatch.setattr(_tasks, "declared", {})
+    earlier = client.submit("unserved")
+    tomorrow = datetime.now(timezone.utc) + timedelta(days=1)
+    gpu = [{"attribute": "gpu", "is": "EQUALS", "value": "yes"}]
+    value = {
+        "timeout": "PT1H",
+        "labels": {"a": "b"},
+        "max_attempts": 2,
+        "delivery": "AT_MOST_ONCE",
+        "requirements": {"hard": gpu, "soft": gpu},
+        "priority": "LOW",
+        "attempt_timeout": "PT2H",
+        "workers": [api(client, "GET", "network").json()["peerId"]],
+        "callback": f"http://127.0.0.1:{closed_port}/",
+        "run_at": f"{tomorrow:%Y-%m-%dT%H:%M:%SZ}",
+        "delay": "PT3H",
+        "backoff": {"initial": "PT1S", "max": "PT2S"},
+        "concurrency_key": "own",
+        "concurrency_limit": 2,
+        "after": [earlier.id],
+        "after_any": [earlier.id],
+        "unique_key": earlier.id,
+    }[option]
+    options: dict[str, Any] = {"concurrency_key": "shared", option: value}
+
+    job = task(name="unserved", **options)(lambda value: None).submit(payload)
+
+    first, *others = option.split("_")
+    assert job.state()[first + "".join(map(str.title, others))] == value
+    job.cancel()
+    earlier.cancel()
 
 
 def test_task_stands_for_its_type_and_brings_its_options(client: Client) -> None:

@@ -54,6 +54,7 @@ def test_peer_offers_only_the_types_of_its_file(client: Client) -> None:
         "bind",
         "scan",
         "invert-all",
+        "tune",
         "store",
         "store-all",
         "trace",
@@ -70,6 +71,10 @@ def test_job_by_name_gets_the_defaults_of_the_task_unless_it_has_its_own(client:
     ).json()
     assert (state["attemptTimeout"], state["maxAttempts"]) == ("PT30M", 2)
     assert client.job(state["id"]).result(PATIENCE) == "a .txt eng"
+
+
+def test_job_by_name_gets_the_backoff_of_the_task(client: Client) -> None:
+    assert client.submit("tune", {}).state()["backoff"]["initial"] == "PT7S"
 
 
 def test_peer_keeps_its_data_from_git_and_ignores_debug(peer: Program, client: Client) -> None:
