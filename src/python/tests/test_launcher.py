@@ -54,6 +54,18 @@ def test_cache_is_trained_with_the_options_of_a_peer() -> None:
     assert tuning(cache.read_text()) == tuning(arguments)
 
 
+@pytest.mark.parametrize("given", [None, "/opt/tasks/bin/python"])
+def test_tasks_get_the_interpreter_of_the_launcher_unless_another_is_given(
+    given: str | None, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    Path("java").write_text("#!/bin/sh\necho $GRAPEVINE_PYTHON")
+    monkeypatch.delenv("GRAPEVINE_PYTHON", raising=False)
+    if given:
+        monkeypatch.setenv("GRAPEVINE_PYTHON", given)
+
+    assert java_arguments("jobs").strip() == (given or sys.executable)
+
+
 @pytest.mark.parametrize("name", ["grapevine.aot", "grapevine.jar", "contents"])
 def test_damaged_cache_is_not_used_until_it_is_made_again(name: str) -> None:
     file = train().with_name(name)

@@ -188,10 +188,12 @@ def test_reload_option_follows_a_helper_shows_a_failure_and_adds_a_task(tmp_path
         assert job.result(PATIENCE) == result
         return job.state()["attempts"][-1]["codeVersion"]
 
-    with grapevine(tmp_path, "work", "tasks.py", "--reload", "--server.port=0", *ON_LOOPBACK) as worker:
+    work = "work", "tasks.py", "--reload", "--concurrency=3", "--server.port=0", *ON_LOOPBACK
+    with grapevine(tmp_path, *work) as worker:
         worker.expect("The web UI is at")
         with connect() as client:
             old = version_of_job("side", "left")
+            await_worker(lambda it: it["load"]["slots"] == 3)
             # A detected version is no attribute, so the jobs below overtake one that requires it.
             assert "code-version" not in await_worker(lambda it: it["codeVersion"] == old)["attributes"]
             hard = [{"attribute": "code-version", "is": "EQUALS", "value": old}]

@@ -16,7 +16,7 @@ import picocli.CommandLine;
 /** A user whose commands print into memory, and whose peers are only noted instead of started. */
 public final class FakeTerminal {
   public final Map<String, String> environment = new HashMap<>();
-  final List<List<String>> starts = new ArrayList<>();
+  public final List<List<String>> starts = new ArrayList<>();
   Path folder;
   String input = "";
   boolean isInteractive;
@@ -59,7 +59,7 @@ public final class FakeTerminal {
     return out.toString(UTF_8);
   }
 
-  String err() {
+  public String err() {
     return err.toString(UTF_8);
   }
 }

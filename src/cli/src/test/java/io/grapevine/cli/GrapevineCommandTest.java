@@ -72,6 +72,7 @@ class GrapevineCommandTest {
   @CsvSource({
     "--version, Grapevine",
     "help, doctor",
+    "help jobs, --retrying",
     "serve --help, --join",
     "invite -h, --member",
     "generate-completion, --json"
@@ -164,8 +165,10 @@ class GrapevineCommandTest {
     assertThat(user.err()).contains("could not join");
   }
 
-  @Test
-  void joinWithAnOutdatedAddressSucceedsOnlyWithABootstrapAddress() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void joinWithAnOutdatedAddressSucceedsOnlyWithABootstrapAddress(boolean isVariable)
+      throws Exception {
     Invitation current = invitation(Rights.parse("gpus,embed"));
     Multiaddr former = Multiaddr.parse("/ip4/127.0.0.1/tcp/" + Ports.reserve());
     user.environment.put("GRAPEVINE_INVITATION", current.at(List.of(former)).toLine());
@@ -173,8 +176,14 @@ class GrapevineCommandTest {
     assertThat(user.run("serve", "--join")).isOne();
     assertThat(user.err()).doesNotContain("has joined");
 
-    String bootstrap = "--grapevine.network.bootstrap=" + current.addresses().getFirst();
-    assertThat(user.run("serve", "--join", bootstrap)).isZero();
+    String bootstrap = current.addresses().getFirst().toString();
+    if (isVariable) {
+      user.environment.put("GRAPEVINE_NETWORK_BOOTSTRAP", bootstrap);
+      assertThat(user.run("serve", "--join")).isZero();
+    } else {
+      assertThat(user.run("serve", "--join", "--grapevine.network.bootstrap=" + bootstrap))
+          .isZero();
+    }
     assertThat(user.err()).contains("has joined");
   }
 
@@ -198,6 +207,19 @@ class GrapevineCommandTest {
             "--grapevine.process.commands[zip].arguments[1]=--join",
             "--grapevine.process.commands[zip].arguments[2]=\\${a}")
         .doesNotContain("--grapevine.jobs.drain-limit=10m", "--grapevine.roles=worker");
+  }
+
+  /** An argument would override the variable. */
+  @ParameterizedTest
+  @ValueSource(strings = {"GRAPEVINE_JOBS_DRAINLIMIT", "GRAPEVINE_JOBS_DRAIN_LIMIT"})
+  void workAddsNoDefaultForASettingInTheEnvironment(String variable) {
+    user.run("work", "--type", "zip", "--", "gzip");
+    user.environment.put(variable, "1s");
+    user.run("work", "--type", "zip", "--", "gzip");
+
+    assertThat(user.starts)
+        .map(it -> it.contains("--grapevine.jobs.drain-limit=10m"))
+        .containsExactly(true, false);
   }
 
   @Test
@@ -238,6 +260,18 @@ class GrapevineCommandTest {
     assertThat(Files.readAllLines(keyFile.resolveSibling(".gitignore")))
         .contains("*.key", "/network.keys*", "/grapevine.db*", "/.gitignore")
         .doesNotContain("*");
+  }
+
+  @Test
+  void peerStartedLastIsNotedInTheStateFolder() throws Exception {
+    var _ = KeyFile.loadOrCreate(keyFile);
+    Path state = user.folder.resolve("state");
+    user.environment.put("XDG_STATE_HOME", state.toString());
+
+    user.run("serve");
+
+    assertThat(state.resolve("grapevine/last-peer"))
+        .hasContent(keyFile.resolveSibling("access.key").toString());
   }
 
   @Test
