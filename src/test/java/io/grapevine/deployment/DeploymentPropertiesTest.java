@@ -27,7 +27,16 @@ class DeploymentPropertiesTest {
   void chartSetsOnlyPropertiesThatExist() throws IOException {
     assertThat(properties())
         .containsAll(
-            variables(TEMPLATE, "- name: (GRAPEVINE_(?:ACCESS_KEYS|WORKER_ATTRIBUTES|[A-Z_]+))"));
+            variables(TEMPLATE, "- name: (GRAPEVINE_(?:ACCESS_KEYS|WORKER_ATTRIBUTES|[A-Z_]+))"))
+        .containsAll(variables(TEMPLATE, "- name: ((?:SERVER|MANAGEMENT|SPRING)_[A-Z_]+)"));
+  }
+
+  /** The template puts the prefix before the keys of a dictionary. */
+  @Test
+  void chartScalesOnlyQuotasThatExist() throws IOException {
+    assertThat(variables(TEMPLATE.resolveSibling("_helpers.tpl"), "\"([A-Z]+_[A-Z]+)\" \\d+"))
+        .map("GRAPEVINE_"::concat)
+        .isSubsetOf(properties());
   }
 
   @Test
@@ -41,10 +50,10 @@ class DeploymentPropertiesTest {
             variables(Path.of("docker-compose.python.yml"), "(?m)^ +(GRAPEVINE_[A-Z_]+):"));
   }
 
-  /** Our properties as environment variables: dots become underscores, dashes go. */
+  /** All properties as environment variables: dots become underscores, dashes go. */
   private static Set<String> properties() throws IOException {
     Set<String> names = new TreeSet<>();
-    // Every library has such a file, too.
+    // Every module and every library has its own file.
     for (URL file : Collections.list(ClassLoader.getSystemResources(METADATA))) {
       try (InputStream metadata = file.openStream()) {
         new JsonMapper()
@@ -52,7 +61,6 @@ class DeploymentPropertiesTest {
             .path("properties")
             .valueStream()
             .map(property -> property.path("name").asString())
-            .filter(name -> name.startsWith("grapevine."))
             .map(name -> name.toUpperCase(Locale.ROOT).replace('.', '_').replace("-", ""))
             .forEach(names::add);
       }

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -36,6 +37,62 @@ class HelmChartTest {
   private static final String POD = "/spec/template/spec";
   private static final String POD_LABELS = "/spec/template/metadata/labels";
   private static final String CONTAINER = POD + "/containers/0";
+
+  /**
+   * The values that the chart copies unchanged. Each line has the assignment in JSON, the kind and
+   * the name of an object, and the place in that object. POD and CONTAINER are the constants above.
+   */
+  private static final String COPIED_VALUES =
+      """
+      image.pullPolicy="Never" Deployment vine-worker-default CONTAINER/imagePullPolicy
+      image.pullPolicy="Never" Pod vine-test /spec/containers/0/imagePullPolicy
+      imagePullSecrets=[{"name":"registry"}] Deployment vine-worker-default POD/imagePullSecrets
+      imagePullSecrets=[{"name":"registry"}] Pod vine-test /spec/imagePullSecrets
+      minReadySeconds=11 Deployment vine-worker-default /spec/minReadySeconds
+      startupProbe.failureThreshold=12 StatefulSet vine-requester CONTAINER/startupProbe/failureThreshold
+      livenessProbe.periodSeconds=13 StatefulSet vine-requester CONTAINER/livenessProbe/periodSeconds
+      readinessProbe.timeoutSeconds=14 StatefulSet vine-requester CONTAINER/readinessProbe/timeoutSeconds
+      podSecurityContext.fsGroup=15 StatefulSet vine-requester POD/securityContext/fsGroup
+      securityContext.runAsUser=16 StatefulSet vine-requester CONTAINER/securityContext/runAsUser
+      requester.resources.limits.cpu="3" StatefulSet vine-requester CONTAINER/resources/limits/cpu
+      requester.nodeSelector.disk="ssd" StatefulSet vine-requester POD/nodeSelector/disk
+      requester.persistence.storageClassName="fast" StatefulSet vine-requester /spec/volumeClaimTemplates/0/spec/storageClassName
+      requester.persistence.accessModes=["ReadWriteOncePod"] StatefulSet vine-requester /spec/volumeClaimTemplates/0/spec/accessModes
+      requester.persistence.retention.whenDeleted="Delete" StatefulSet vine-requester /spec/persistentVolumeClaimRetentionPolicy/whenDeleted
+      requester.persistence.retention.whenScaled="Delete" StatefulSet vine-requester /spec/persistentVolumeClaimRetentionPolicy/whenScaled
+      podDefaults.podAnnotations.team="search" Deployment vine-worker-default /spec/template/metadata/annotations/team
+      podDefaults.nodeSelector.zone="west" Deployment vine-worker-default POD/nodeSelector/zone
+      podDefaults.tolerations=[{"key":"spot"}] Deployment vine-worker-default POD/tolerations
+      podDefaults.podDisruptionBudget.maxUnavailable="25%" PodDisruptionBudget vine-worker-default /spec/maxUnavailable
+      poolDefaults.autoscaling.minReplicas=2 HorizontalPodAutoscaler vine-worker-default /spec/minReplicas
+      poolDefaults.autoscaling.minReplicas=2 ScaledObject vine-worker-keda /spec/minReplicaCount
+      poolDefaults.autoscaling.maxReplicas=17 ScaledObject vine-worker-keda /spec/maxReplicaCount
+      poolDefaults.autoscaling.metrics=[{"type":"Pods"}] HorizontalPodAutoscaler vine-worker-default /spec/metrics
+      poolDefaults.autoscaling.behavior={"scaleUp":{"selectPolicy":"Min"}} HorizontalPodAutoscaler vine-worker-default /spec/behavior
+      poolDefaults.autoscaling.behavior={"scaleUp":{"selectPolicy":"Min"}} ScaledObject vine-worker-keda /spec/advanced/horizontalPodAutoscalerConfig/behavior
+      workers.keda.autoscaling.keda.prometheusUrl="http://prometheus" ScaledObject vine-worker-keda /spec/triggers/0/metadata/serverAddress
+      service.type="NodePort" Service vine /spec/type
+      service.port=80 Service vine /spec/ports/0/port
+      service.annotations={"of":"service"} Service vine /metadata/annotations
+      joinService.type="NodePort" Service vine-join /spec/type
+      joinService.nodePort=30401 Service vine-join /spec/ports/0/nodePort
+      joinService.loadBalancerSourceRanges=["10.0.0.0/8"] Service vine-join /spec/loadBalancerSourceRanges
+      joinService.annotations={"of":"join"} Service vine-join /metadata/annotations
+      ingress.hosts[0]="jobs.example" Ingress vine /spec/rules/0/host
+      ingress.hosts[0]="jobs.example" Ingress vine /spec/tls/0/hosts/0
+      ingress.className="traefik" Ingress vine /spec/ingressClassName
+      ingress.tlsSecret="certificate" Ingress vine /spec/tls/0/secretName
+      ingress.annotations={"of":"ingress"} Ingress vine /metadata/annotations
+      networkPolicy.peersFrom[0]={"ipBlock":{"cidr":"10.1.0.0/16"}} NetworkPolicy vine /spec/ingress/0/from/1
+      networkPolicy.httpFrom[0]={"ipBlock":{"cidr":"10.2.0.0/16"}} NetworkPolicy vine /spec/ingress/1/from/1
+      serviceAccount.name="runner" Deployment vine-worker-default POD/serviceAccountName
+      serviceAccount.annotations={"of":"account"} ServiceAccount runner /metadata/annotations
+      serviceMonitor.interval="7s" ServiceMonitor vine /spec/endpoints/0/interval
+      serviceMonitor.labels.of="monitor" ServiceMonitor vine /metadata/labels/of
+      prometheusRule.labels.of="rule" PrometheusRule vine /metadata/labels/of
+      grafanaDashboard.labels.of="dashboard" ConfigMap vine-dashboard /metadata/labels/of
+      grafanaDashboard.annotations={"folder":"Jobs"} ConfigMap vine-dashboard /metadata/annotations
+      """;
 
   private Helm helm;
 
@@ -64,6 +121,55 @@ class HelmChartTest {
     assertThat(objects)
         .map(object -> object.at("/metadata/namespace").asString())
         .containsOnly("jobs");
+  }
+
+  @Test
+  void copiedValuesAreInTheirPlaces() {
+    List<String[]> rows = COPIED_VALUES.lines().map(line -> line.split(" ")).toList();
+    List<JsonNode> objects =
+        helm.render(
+            "--set=fullnameOverride=vine,poolDefaults.autoscaling.enabled=true,joinService.enabled=true",
+            "--set=serviceMonitor.enabled=true,prometheusRule.enabled=true,grafanaDashboard.enabled=true",
+            "--set-json=" + rows.stream().map(row -> row[0]).collect(Collectors.joining(",")));
+
+    assertThat(rows)
+        .allSatisfy(
+            row -> {
+              String place = row[3].replace("CONTAINER", CONTAINER).replace("POD", POD);
+              assertThat(row[0]).endsWith("=" + named(objects, row[1], row[2]).at(place));
+            });
+  }
+
+  @Test
+  void valuesBecomeVariablesOfTheRequester() {
+    JsonNode peers =
+        requester(
+            "bootstrap={/dns/other/tcp/4001}",
+            "storage.url=jdbc:postgresql://db/jobs",
+            "storage.existingSecret=database,storage.userKey=login,storage.passwordKey=phrase",
+            "requester.stopDelaySeconds=30",
+            "podDefaults.extraEnv[0].name=TZ,podDefaults.extraEnv[0].value=UTC");
+
+    assertThat(environment(peers, "GRAPEVINE_NETWORK_BOOTSTRAP"))
+        .isEqualTo("/dns/demo-grapevine-peers.jobs.svc/tcp/4001,/dns/other/tcp/4001");
+    assertThat(keyOf(peers, "GRAPEVINE_STORAGE_USER")).isEqualTo("database/login");
+    assertThat(keyOf(peers, "GRAPEVINE_STORAGE_PASSWORD")).isEqualTo("database/phrase");
+    assertThat(environment(peers, "GRAPEVINE_REST_STOPDELAY")).isEqualTo("30s");
+    assertThat(environment(peers, "TZ")).isEqualTo("UTC");
+  }
+
+  @Test
+  void defaultResourcesCanBeTurnedOff() {
+    List<JsonNode> objects =
+        helm.render(
+            "--set=networkPolicy.enabled=false,serviceAccount.create=false",
+            "--set=requester.persistence.enabled=false");
+    JsonNode requester = one(objects, "StatefulSet");
+
+    assertThat(kinds(objects)).doesNotContain("NetworkPolicy", "ServiceAccount");
+    assertThat(requester.at(POD + "/serviceAccountName").asString()).isEqualTo("default");
+    assertThat(requester.path("spec").has("volumeClaimTemplates")).isFalse();
+    assertThat(names(requester.at(POD + "/volumes"))).contains("data");
   }
 
   @Test
@@ -396,6 +502,7 @@ class HelmChartTest {
             "--set=" + pool + "workTypes={echo,pdf.v2}",
             "--set=" + pool + "autoscaling.enabled=true",
             "--set=" + pool + "autoscaling.minReplicas=0",
+            "--set=" + pool + "autoscaling.keda.jobsPerReplica=25",
             "--set=" + pool + "autoscaling.keda.prometheusUrl=http://prometheus:9090");
     JsonNode scaled = one(objects, "ScaledObject").path("spec");
 
@@ -406,7 +513,7 @@ class HelmChartTest {
     assertThat(scaled.path("minReplicaCount").asInt()).isZero();
     assertThat(one(objects, "StatefulSet").toString()).contains("METEREDTYPES", "echo,pdf.v2");
     assertThat(pool(objects, "default").toString()).contains("GRAPEVINE_WORKER_ATTRIBUTES_POOL");
-    assertThat(scaled.at("/triggers/0/metadata/threshold").stringValue()).isEqualTo("10");
+    assertThat(scaled.at("/triggers/0/metadata/threshold").stringValue()).isEqualTo("25");
     assertThat(scaled.at("/triggers/0/metadata/query").asString())
         .isEqualTo(
             """
