@@ -22,7 +22,7 @@ public final class FakeServer implements AutoCloseable {
   private final HttpServer server;
   private final Map<String, Answer> answers = new ConcurrentHashMap<>();
   private final List<String> requests = new CopyOnWriteArrayList<>();
-  private final List<String> authorizations = new CopyOnWriteArrayList<>();
+  private final List<Headers> requestHeaders = new CopyOnWriteArrayList<>();
   private final CountDownLatch disconnected = new CountDownLatch(1);
 
   /** Writes the body of a JSON answer, and may take its time. */
@@ -53,7 +53,7 @@ public final class FakeServer implements AutoCloseable {
     try (exchange) {
       String path = exchange.getRequestURI().getPath();
       String body = new String(exchange.getRequestBody().readAllBytes(), UTF_8);
-      authorizations.add(String.valueOf(exchange.getRequestHeaders().getFirst("Authorization")));
+      requestHeaders.add(exchange.getRequestHeaders());
       requests.add((path + " " + body).strip());
       Answer answer = answers.get(path);
       if (answer == null) {
@@ -109,8 +109,8 @@ public final class FakeServer implements AutoCloseable {
   }
 
   /** The header of that name in each request. */
-  List<String> authorizations() {
-    return authorizations;
+  public List<String> headers(String name) {
+    return requestHeaders.stream().map(it -> String.valueOf(it.getFirst(name))).toList();
   }
 
   /** Opens when a client left in the middle of an answer. */

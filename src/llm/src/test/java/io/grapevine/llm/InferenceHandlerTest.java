@@ -189,7 +189,7 @@ class InferenceHandlerTest {
   void modelServerGetsItsKey() throws Exception {
     server.json(CHAT, "{}");
     handler(server).run(chat());
-    assertThat(server.authorizations()).isNotEmpty().containsOnly("Bearer sk-1");
+    assertThat(server.headers("Authorization")).isNotEmpty().containsOnly("Bearer sk-1");
   }
 
   @ParameterizedTest
