@@ -3,7 +3,8 @@
     VLAN 10.1.0.0/24 (laptop) -- router without NAT -- VLAN 10.2.0.0/24 (box)
 
 In the last step both also get an interface like that of a VPN: one address in 100.64.0.0/10, a route, and no multicast.
-It needs what test_nat.py needs.
+A second test has the opposite case, in which multicast DNS alone connects the machines of one LAN.
+Both need what test_nat.py needs.
 """
 
 from nat.lab import Machine, cable, run
@@ -73,3 +74,23 @@ def move_machines():
 
 def test_machines_meet_again_at_new_addresses(nat_folder):
     run(move_machines, nat_folder)
+
+
+def meet_on_one_lan():
+    sh("mount -t tmpfs none /run; ip link add name lan up type bridge")
+    quiet, pc, laptop = (
+        Machine(name, "lan", f"192.168.1.{number}") for number, name in enumerate(("quiet", "pc", "laptop"), 10)
+    )
+    # An open network needs no invitation, which would contain an address.
+    # The quiet machine starts first, so that the others have the most time to find it.
+    quiet.start(None, "--grapevine.network.open=true", "--grapevine.network.mdns=false")
+    for machine in pc, laptop:
+        machine.start(None, "--grapevine.network.open=true")
+
+    laptop.reaches(pc, "DIRECT", "192.168.1.11")
+    laptop.job(pc, "found")
+    assert not quiet.call("network")["connections"]
+
+
+def test_machines_on_one_lan_find_each_other_unless_mdns_is_off(nat_folder):
+    run(meet_on_one_lan, nat_folder)
