@@ -13,7 +13,7 @@ info:
     | Up to 1 000 unrelated jobs | `/api/v1/jobs/bulk` | Separate jobs, stored atomically |
     | Up to 100 000 inputs of one type | `/api/v1/batches` | One batch, with a stream of results |
 
-    Times are RFC 3339, and durations are ISO 8601 (requests also accept 30s, 5m or 2h). Every error is an RFC 9457 problem, and /problems lists the problem types. Clients must tolerate new fields in responses, and new values in any x-extensible-enum.
+    Times are RFC 3339, and durations are ISO 8601 (requests also accept 30s, 5m or 2h). Every error is an RFC 9457 problem, whose type is a path at which the peer explains it. Clients must tolerate new fields in responses, and new values in any x-extensible-enum.
   version: "1"
 servers:
   - url: /

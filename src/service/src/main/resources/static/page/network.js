@@ -19,14 +19,14 @@ class Network extends EventTarget {
     }
     this.#started = true;
     const { signal } = new AbortController();
-    const read = paced(() => this.read(), 1500, signal);
+    const read = paced(() => this.#read(), 1500, signal);
     read();
     every(5000, signal, read);
     updates.addEventListener('reload', read);
     updates.addEventListener('job', read);
   }
 
-  async read() {
+  async #read() {
     try {
       const [machines, members, types] = await Promise.all([get('workers', { limit: 1000 }), get('network/members'), get('work-types')]);
       const named = [...members.items, ...machines.items].filter(one => one.name);

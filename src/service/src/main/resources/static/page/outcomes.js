@@ -27,7 +27,7 @@ export function show({ element, parameters: filters, signal }) {
     h(
       'p',
       { class: 'quiet' },
-      'The outcomes of all jobs in the network that this peer received. A peer that is only a worker receives none by default.',
+      'The outcomes of all jobs in the network that this peer received. A peer that is only a worker receives none.',
     ),
   );
   const choices = h('div', { class: 'filters' });

@@ -26,9 +26,6 @@ public interface NetworkObserver extends HostObserver, PubSubObserver {
   /** Called when a dial started by peer discovery succeeds or fails. */
   default void peerDialled(boolean reached) {}
 
-  /**
-   * Called when a bid or refusal cannot be sent, or a bid arrives from a peer that is not an
-   * allowed worker.
-   */
+  /** Called when a bid or refusal cannot be sent. */
   default void bidDropped() {}
 }

@@ -40,7 +40,7 @@ public interface WorkContext {
   }
 
   /**
-   * The client that submitted the job, together with the peer that accepted the job and signed the
+   * The client that submitted the job, together with the peer that accepted the job and stated the
    * client's name. Base access decisions on both the name and the peer, because client names are
    * unique only within a peer. Empty if that peer did not identify the client.
    */

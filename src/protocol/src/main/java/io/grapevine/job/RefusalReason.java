@@ -4,7 +4,7 @@ package io.grapevine.job;
 public enum RefusalReason {
   /** No slot is free. The worker bids as soon as a slot becomes free. */
   BUSY,
-  /** The requester is not on the worker's allow-list. */
+  /** The worker's invitation does not allow this work type. */
   NOT_ALLOWED,
   /** The worker is shutting down. */
   SHUTTING_DOWN,

@@ -261,7 +261,7 @@ final class OutcomeFactory {
 
   private String noAnswerMessage() {
     return ("The job was offered to workers for the type %s, but none of them answered. Check that"
-            + " they are running, can dial this peer and are allowed to work for it.")
+            + " they are running and can dial this peer.")
         .formatted(spec.type());
   }
 

@@ -64,7 +64,7 @@ final class WorkerRegistry {
 
   /** Returns the workers that have been active recently and that the job's options allow. */
   Stream<KnownWorker> present(JobSpec job, Instant now) {
-    return workers().stream().filter(it -> it.isPresent(now) && job.options().accepts(it.id()));
+    return workers().stream().filter(it -> it.isPresent(now) && it.isAllowed(job));
   }
 
   QuarantinePolicy quarantine() {

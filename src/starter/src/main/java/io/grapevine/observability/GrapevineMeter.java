@@ -178,10 +178,7 @@ public enum GrapevineMeter {
   GOSSIP(
       COUNTER, "Gossip messages received, accepted, sent or dropped (by reason)", "topic", "kind"),
   STREAMS_MALFORMED(COUNTER, "Streams closed because of a malformed message", "protocol"),
-  ANSWERS_DROPPED(
-      COUNTER,
-      "Bids and refusals that could not be sent, and bids from peers that are not allowed to work"
-          + " for this peer"),
+  ANSWERS_DROPPED(COUNTER, "Bids and refusals that could not be sent"),
   GOSSIP_MESH_SIZE(GAUGE, "Total number of mesh peers across all topics of this kind", "topic");
 
   private static final Duration[] BUCKETS =

@@ -60,8 +60,7 @@ public final class HostBuilder {
 
   /**
    * Sets the addresses that may neither connect nor be dialled. For a DNS name, each resolved
-   * address is checked. Any entry disables relaying, because a relay hides the address of the other
-   * peer.
+   * address is checked.
    */
   public HostBuilder deniedNetworks(List<NetworkRange> ranges) {
     this.deniedNetworks = List.copyOf(ranges);

@@ -56,7 +56,7 @@ import tools.jackson.databind.json.JsonMapper;
  * <p>The files of all children are attached to the list, without duplicates. An entry refers to
  * them by index, as in <code>{"payload":{"video":null},"files":{"/video":0}}</code>.
  *
- * <p>In the other formats of a batch, each line is the payload of an item.
+ * <p>In the format {@link ListTypes#ITEMS}, each line is the payload of an item.
  */
 public final class ChildList {
   /** Maximum size of a batch item, in bytes. */
@@ -141,7 +141,7 @@ public final class ChildList {
     this.list = list;
     this.defaultType = defaultType;
     this.in = new BufferedInputStream(list.bytes().stream());
-    skip(Math.max(0, from - offset));
+    skip(from);
   }
 
   /** The position of the next entry, in bytes. */

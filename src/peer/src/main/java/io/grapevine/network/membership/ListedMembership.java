@@ -466,7 +466,7 @@ abstract sealed class ListedMembership implements Membership
     }
   }
 
-  String label(PeerId peer) {
+  private String label(PeerId peer) {
     if (hasDelegates(peer)) {
       return "one of the deployment's own peers";
     }

@@ -21,13 +21,9 @@ final class LocalHosts {
     hosts.add(host);
   }
 
-  Host first() {
-    return hosts.getFirst();
-  }
-
   /** The addresses at which other machines may reach the first host. */
   List<Multiaddr> addresses() {
-    return MemberAddresses.reachable(first().addresses());
+    return MemberAddresses.reachable(hosts.getFirst().addresses());
   }
 
   /**

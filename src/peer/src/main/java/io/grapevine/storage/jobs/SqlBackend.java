@@ -114,7 +114,7 @@ public final class SqlBackend implements AutoCloseable {
    * @throws StoreException if a peer with a current lease has none of them
    */
   public void requireOneNetwork(List<String> networkKeys) {
-    if (isShared()) {
+    if (shared instanceof SqlSharedStore) {
       lease.requireOneNetwork(networkKeys);
     }
   }
@@ -237,10 +237,6 @@ public final class SqlBackend implements AutoCloseable {
     if (job.spec().options().callback() != null) {
       callbacks.added();
     }
-  }
-
-  boolean isShared() {
-    return shared instanceof SqlSharedStore;
   }
 
   /** Releases the lease. The database stays open. */

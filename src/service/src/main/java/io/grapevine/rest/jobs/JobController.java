@@ -103,10 +103,7 @@ final class JobController {
       ApiClient client) {
     String idempotencyKey = Parameters.idempotencyKey(key);
     List<JobRequest> jobs =
-        IntStream.range(0, body.jobs().size())
-            .mapToObj(
-                i -> reader.jobAt("/jobs/" + i, body.jobs().get(i), client.name(), idempotencyKey))
-            .toList();
+        body.jobs().stream().map(job -> reader.job(job, client.name(), idempotencyKey)).toList();
     BulkSubmission.Accepted all = submissions.acceptAll(jobs);
     return new Bulk(
         IntStream.range(0, all.jobs().size())

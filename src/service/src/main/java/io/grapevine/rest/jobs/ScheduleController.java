@@ -142,7 +142,7 @@ final class ScheduleController {
     }
     Schedule.Origin origin =
         owner.equals(client.name()) ? originOfCaller() : schedule(name, owner).origin();
-    JobRequest job = reader.jobAt("/job", body.job(), owner, null);
+    JobRequest job = reader.job(body.job(), owner, null);
     return switch (schedules.put(name, body.toCron(), job, origin, body.paused())) {
       case ScheduleService.Stored(Schedule schedule, boolean isNew) ->
           ResponseEntity.status(isNew ? HttpStatus.CREATED : HttpStatus.OK).body(view(schedule));

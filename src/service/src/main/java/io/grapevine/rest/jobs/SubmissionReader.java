@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.directory.PayloadError;
 import io.grapevine.job.Content;
-import io.grapevine.job.JobOptions;
 import io.grapevine.job.ListTypes;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Blob;
@@ -85,18 +84,12 @@ final class SubmissionReader {
    * @throws ProblemException if the body is not a job
    */
   JobRequest job(byte[] body, String client, @Nullable String idempotencyKey) {
-    return jobAt("", binder.bind(body, JobSubmission.class), client, idempotencyKey);
+    return job(binder.bind(body, JobSubmission.class), client, idempotencyKey);
   }
 
-  /**
-   * Converts a job that is a member of a larger body.
-   *
-   * @param pointer the JSON pointer to that member, used in error messages
-   */
-  JobRequest jobAt(
-      String pointer, JobSubmission job, String client, @Nullable String idempotencyKey) {
-    JobOptions options = job.toOptions();
-    return new JobRequest(job.type(), job.content(), options, client, idempotencyKey);
+  /** Converts a job that has already been bound and validated. */
+  JobRequest job(JobSubmission job, String client, @Nullable String idempotencyKey) {
+    return new JobRequest(job.type(), job.content(), job.toOptions(), client, idempotencyKey);
   }
 
   /**

@@ -70,8 +70,8 @@ public enum ProblemType {
   MEMBERS_FIXED(
       409,
       "Members cannot be changed here",
-      "This peer is not an administrator, its network has no member list, or it cannot leave yet."
-          + " The detail says what to do."),
+      "This peer is not an administrator, or its network has no member list. The detail says what"
+          + " to do."),
   WRONG_STATE(
       409,
       "Not possible for this job now",
