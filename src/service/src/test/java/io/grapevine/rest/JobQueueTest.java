@@ -983,6 +983,9 @@ UNION ALL VALUES ('', 'MACHINE:%1$s', 'one', 1, 1), ('', 'MACHINE:%1$s', 'other'
       assertThat(listed("label=test=retrying&" + filter)).as(filter).containsExactly(id);
     }
     assertThat(listed("label=test=retrying&retrying=false")).containsExactly(delayed);
+    // This filter matches nearly every job, so it needs another one beside it.
+    call(ADA, "POST", "jobs/delete?retrying=false", "", 400);
+    call(ADA, "POST", "jobs/cancel?retrying=false", "", 400);
 
     call(ADA, "POST", "jobs/" + id + "/run", "", 202);
     assertThat(text(awaitStatus(id, "SUCCEEDED"), "/error")).isEmpty();

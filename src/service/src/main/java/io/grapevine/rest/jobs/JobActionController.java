@@ -71,7 +71,6 @@ final class JobActionController {
       Set.of(
           "after",
           "error",
-          "retrying",
           "status",
           "type",
           "label",
@@ -220,7 +219,7 @@ final class JobActionController {
       Caller caller)
       throws InterruptedException {
     refuseBody(request);
-    requireFilter(parameters);
+    requireFilter(filter, parameters);
     return cancel(
         select(
             filter,
@@ -286,7 +285,7 @@ final class JobActionController {
       HttpEntity<byte[]> request,
       Caller caller) {
     refuseBody(request);
-    requireFilter(parameters);
+    requireFilter(filter, parameters);
     JobPage page =
         select(
             filter,
@@ -326,8 +325,10 @@ final class JobActionController {
     }
   }
 
-  private static void requireFilter(MultiValueMap<String, String> parameters) {
-    if (Collections.disjoint(FILTERS, parameters.keySet())) {
+  private static void requireFilter(JobFilter filter, MultiValueMap<String, String> parameters) {
+    // retrying=false matches nearly every job, so it does not count.
+    if (Collections.disjoint(FILTERS, parameters.keySet())
+        && !Objects.equals(filter.retrying(), true)) {
       throw Parameters.invalidParameter(
           "type", "or another filter is required, to prevent changing all jobs by mistake");
     }
