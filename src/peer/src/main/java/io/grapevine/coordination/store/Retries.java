@@ -162,7 +162,8 @@ public record Retries(JobReader store, CoordinationService service) {
             .formatted(job.parent()));
     require(
         !job.payload().mediaType().equals(ListTypes.COMMON_ITEMS),
-        "Batches no longer support common members. Submit the failed items as a new batch.");
+        "Batches no longer support common members. Submit the items that have not succeeded as a"
+            + " new batch.");
     Content payload =
         store
             .payload(job.id())

@@ -550,7 +550,7 @@ abstract class JobTreesContract {
     assertThat(job(batch).spec().isBatch()).isTrue();
     assertThatThrownBy(() -> mend(batch, JobOptions.DEFAULTS))
         .isInstanceOf(Retries.NotRetriedException.class)
-        .hasMessageContaining("Submit the failed items as a new batch");
+        .hasMessageContaining("Submit the items that have not succeeded");
   }
 
   @Test
