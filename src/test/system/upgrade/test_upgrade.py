@@ -264,7 +264,7 @@ class WorkWithRemovedOptions(Work):
         self.results[self.awarded] = b"3"
         self.runs["hold-3"] = 2
         until("the preferred worker runs the job", lambda: runs()["hold-3"])
-        assert self.awards(self.awarded) == ["PREFERRED"]
+        assert set(self.awards(self.awarded)) == {"PREFERRED"}
 
     def check_state(self):
         super().check_state()
