@@ -248,9 +248,9 @@ paths:
       tags: [jobs]
       summary: Delete a finished job
       description: >-
-        Deletes the job with its payload, result, log and descendants. Its idempotency key remains in effect, and its
-        public outcome stays in the ledger. Returns 409 for an unfinished job, a child, or a job whose result a
-        successor still needs.
+        Deletes the job with its payload, result, log and descendants, and with the earlier jobs that it retries. Its
+        idempotency key remains in effect, and its public outcome stays in the ledger. Returns 409 for an unfinished
+        job, a child, a job that has a retry, or a job that an unfinished job names in payloadFrom.
       security: [{key: [submit]}]
       parameters:
         - $ref: "#/components/parameters/Id"
@@ -529,8 +529,8 @@ paths:
       summary: Make a delayed or retrying job due now
       description: >-
         Skips the rest of a job's delay, or of the backoff before its next attempt. The job still waits for its
-        predecessors, its concurrency key, its queue's rules and a worker. Returns 409 if the job is running or has
-        finished.
+        predecessors, its concurrency key, its queue's rules and a worker. Returns 409 if the job is running, waits for
+        its children or has finished.
       security: [{key: [submit]}]
       parameters:
         - $ref: "#/components/parameters/Id"
@@ -587,8 +587,8 @@ paths:
       description: >-
         Ends the guaranteed one-hour retention of the files of the job and its descendants. The files no longer count
         against the client's quota, and are deleted first when disk space is low. They are still retained while a
-        successor, a retry or a callback needs them. This call is idempotent. Returns 409 for an unfinished job or a
-        child.
+        successor or a callback needs them. The files of a job that has a retry are released with its latest retry.
+        This call is idempotent. Returns 409 for an unfinished job or a child.
       security: [{key: [submit]}]
       parameters:
         - $ref: "#/components/parameters/Id"
@@ -610,12 +610,12 @@ paths:
       tags: [jobs]
       summary: Retry a dead job
       description: >-
-        Creates a new job with the payload and options of a FAILED, EXPIRED, REFUSED or CANCELLED job. The new job waits
-        for the retries of its predecessors. The call is rejected if a predecessor that must succeed is dead and has not
-        been retried. The new job has retryOf, and the old job keeps its outcome and gets retriedBy. Repeating the call
-        returns the same new job. Successors that were cancelled because of the failure are retried too. The retry of a
-        parent or batch reuses the children that succeeded. Options in the query string override the options of the job
-        and of the children that run again. Children cannot be retried individually.
+        Creates exactly one job with the payload and options of a FAILED, EXPIRED, REFUSED or CANCELLED job. The new job
+        has retryOf, and the old job keeps its outcome and gets retriedBy. Repeating the call returns the same new job.
+        It waits for the latest retries of its predecessors. Successors are not retried; use retryJobs for them. The
+        retry of a parent or batch reuses the children that succeeded. Options in the query string hold for the retry,
+        its descendants and later retries. Returns 409 for a child, after 100 retries, if a predecessor that must
+        succeed is dead or deleted, or if a lost file would make a batch or an AT_MOST_ONCE job run again.
       security: [{key: [submit]}]
       parameters:
         - $ref: "#/components/parameters/Id"
@@ -656,14 +656,17 @@ paths:
       tags: [jobs]
       summary: Retry the dead jobs that match a filter
       description: >-
-        Retries the oldest matching jobs that have not been retried yet, each as retryJob does. If the response has a
+        Retries the matching jobs that have not been retried yet, each as retryJob does, in the order in which they were
+        first submitted. So predecessors come before their successors. If the response has a
         nextCursor, pass it in another call to continue with newer jobs. The cursor excludes jobs that were submitted
         after the first call. The request must not have a body. Children are retried only with their parent.
       security: [{key: [submit]}]
       parameters:
         - name: status
           in: query
-          description: "May be repeated or comma-separated. Default: FAILED, EXPIRED and REFUSED."
+          description: >-
+            May be repeated or comma-separated. Default: FAILED, EXPIRED and REFUSED, and the jobs that were cancelled
+            because a predecessor did not succeed.
           schema: {type: array, items: {type: string, enum: [REFUSED, FAILED, CANCELLED, EXPIRED]}}
         - $ref: "#/components/parameters/LabelFilter"
         - $ref: "#/components/parameters/TypeFilter"
@@ -756,7 +759,8 @@ paths:
       tags: [jobs]
       summary: Delete the finished jobs that match a filter
       description: >-
-        Deletes the newest matching jobs, each as deleteJob does. Children are deleted only with their parent. At least
+        Deletes the newest matching jobs, each as deleteJob does. Children are deleted only with their parent. A
+        cancelled retry is skipped, since deleting it would also delete the jobs that it repeats. At least
         one filter is required. If the response has a nextCursor, pass it in another call to continue with older jobs.
         The request must not have a body.
       security: [{key: [submit]}]

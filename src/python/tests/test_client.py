@@ -405,6 +405,7 @@ def test_old_id_leads_to_the_retry_of_a_job_and_of_its_successor(client: Client)
     with pytest.raises(JobFailed):
         second.result(PATIENCE)
     retry = api(client, "POST", f"jobs/{first.id}/retry").json()["id"]
+    api(client, "POST", f"jobs/{second.id}/retry")
     api(client, "POST", f"jobs/{retry}/run")
     assert second.result(PATIENCE) == 0.25
     assert retry in client.job(first.id).log()

@@ -104,9 +104,7 @@ class History:
         own, earlier = self.children.get(job_id, []), self.jobs[job_id].get("retryOf")
         if earlier not in self.jobs or job_id in self.runs:
             return own
-        last_step = (self.jobs[earlier]["children"] or {}).get("lastStep")
-        adoptable = [child for child in self.family(earlier) if child != last_step]
-        return own + [child for child in adoptable if self.jobs[child]["status"] == "SUCCEEDED"]
+        return own + [child for child in self.family(earlier) if self.jobs[child]["status"] == "SUCCEEDED"]
 
     def entries(self, job_id):
         """The list of children that a run has returned, if any. The retry of a parent reuses it without a run."""

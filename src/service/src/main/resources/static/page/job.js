@@ -181,8 +181,10 @@ function buttons(job, path, changed) {
     isOpen(job) && button('Cancel', 'button quiet danger', () => call('POST', path + '/cancel').then(changed)),
     !isOpen(job) &&
       !job.parent &&
+      !job.retriedBy &&
       button('Delete', 'button quiet danger', async () => {
-        if (confirm(`Delete this job with its ${job.children ? 'children, ' : ''}payload, result and log?`)) {
+        const parts = (job.retryOf ? 'earlier runs, ' : '') + (job.children ? 'children, ' : '');
+        if (confirm(`Delete this job with its ${parts}payload, result and log?`)) {
           await call('DELETE', path);
           location.replace(link('jobs'));
         }
@@ -190,10 +192,21 @@ function buttons(job, path, changed) {
   ];
 }
 
+/** Resolves to a filter for the cancelled successors of the jobs that this one repeats, or to null if all have a retry. */
+async function cancelledSuccessors({ retryOf }, signal) {
+  if (!retryOf) {
+    return null;
+  }
+  const filter = { after: retryOf, status: 'CANCELLED', retried: 'false' };
+  const { items } = await get('jobs', { ...filter, limit: 1 }, signal);
+  return items.length ? filter : cancelledSuccessors(await get('jobs/' + retryOf, {}, signal).catch(() => ({})), signal);
+}
+
 /** Shows the predecessors and successors. Predecessors that were deleted or exceed MAX_RELATED are shown by id only. */
 async function showRelated(element, job, signal) {
   const ids = [...new Set([job.payloadFrom, ...job.after, ...job.afterAny].filter(Boolean))];
-  const [successors, ...predecessors] = await Promise.all([
+  const [leftBehind, successors, ...predecessors] = await Promise.all([
+    !job.parent && cancelledSuccessors(job, signal),
     get('jobs', { after: job.id, limit: MAX_RELATED }, signal),
     ...ids.map((id, place) => (place < MAX_RELATED ? get('jobs/' + id, {}, signal).catch(() => ({ id })) : { id })),
   ]);
@@ -209,9 +222,17 @@ async function showRelated(element, job, signal) {
       ),
     );
   const list = (title, jobs, more) => jobs.length > 0 && h('div', null, h('h2', null, title), h('ul', null, jobs.map(entry)), more);
-  element.hidden = !ids.length && !successors.items.length;
+  element.hidden = !ids.length && !successors.items.length && !leftBehind;
   render(
     element,
+    leftBehind &&
+      h(
+        'p',
+        { class: 'note warn' },
+        'A retry does not repeat the jobs that were cancelled because of the failure. ',
+        h('a', { href: link('jobs', leftBehind) }, 'Select and retry them'),
+        '.',
+      ),
     h(
       'div',
       { class: 'columns related' },

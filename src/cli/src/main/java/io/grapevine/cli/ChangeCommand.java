@@ -40,9 +40,12 @@ abstract class ChangeCommand extends PeerCommand {
     return List.of();
   }
 
+  /** Called with the peer's answer for each job that was named by its id. */
+  void changed(JsonNode job) throws IOException {}
+
   @Override
   public Integer call() throws IOException {
-    List<String> query = filter.parameters();
+    List<String> query = filter.parameters(action.equals("retry"));
     if (ids.isEmpty() == query.isEmpty()) {
       terminal.note("Specify either job ids or a filter, such as --type TYPE.");
       return ExitCode.USAGE;
@@ -67,6 +70,7 @@ abstract class ChangeCommand extends PeerCommand {
                 ? peer.call("DELETE", "/jobs/" + id)
                 : peer.call("POST", "/jobs/" + peer.latestRetry(id) + "/" + action + changes);
         terminal.print(job.path("id").asString(id.toString()));
+        changed(job);
       } catch (IOException refused) {
         fail(id + ": " + refused.getMessage());
       }
@@ -93,7 +97,13 @@ abstract class ChangeCommand extends PeerCommand {
     }
   }
 
-  @Command(name = "retry", description = "Retry dead jobs, and print the ids of the new jobs.")
+  @Command(
+      name = "retry",
+      description = {
+        "Retry dead jobs, and print the ids of the new jobs.",
+        "A filter without --status also takes the jobs that were cancelled because a predecessor"
+            + " failed."
+      })
   static final class Retry extends ChangeCommand {
     @Option(
         names = {"-o", "--option"},
@@ -108,6 +118,24 @@ abstract class ChangeCommand extends PeerCommand {
     @Override
     List<String> options() {
       return options;
+    }
+
+    /** Points out cancelled successors, which may have waited for any earlier job of the series. */
+    @Override
+    void changed(JsonNode retry) throws IOException {
+      String dead = retry.path("retryOf").asString("");
+      if (dead.isEmpty()) {
+        return;
+      }
+      if (peer.call("GET", "/jobs?status=CANCELLED&retried=false&limit=1&after=" + dead)
+          .path("items")
+          .isEmpty()) {
+        changed(peer.call("GET", "/jobs/" + dead));
+      } else {
+        terminal.note(
+            "The cancelled successors of %s were not retried. To retry them, and all other dead jobs: grapevine retry --dead"
+                .formatted(dead));
+      }
     }
   }
 

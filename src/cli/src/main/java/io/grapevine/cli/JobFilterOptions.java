@@ -42,8 +42,13 @@ final class JobFilterOptions {
   @Option(names = "--error", paramLabel = "LINE", description = "Jobs with exactly this error.")
   @Nullable String error;
 
-  /** The query parameters; empty if no option is given. */
-  List<String> parameters() {
+  /**
+   * The query parameters; empty if no option is given.
+   *
+   * @param isForRetry whether to leave the statuses of {@code --dead} to the peer, which then also
+   *     takes cancelled successors
+   */
+  List<String> parameters(boolean isForRetry) {
     List<String> query = new ArrayList<>();
     if (dead) {
       if (!statuses.stream().allMatch(JobStatus::isDead)) {
@@ -51,7 +56,9 @@ final class JobFilterOptions {
             command.commandLine(), "A dead job cannot have this status. Omit --dead.");
       }
       query.add(
-          statuses.isEmpty() ? "retried=false&status=FAILED,EXPIRED,REFUSED" : "retried=false");
+          statuses.isEmpty() && !isForRetry
+              ? "retried=false&status=FAILED,EXPIRED,REFUSED"
+              : "retried=false");
     }
     if (retrying) {
       query.add("retrying=true");

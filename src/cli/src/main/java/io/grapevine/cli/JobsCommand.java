@@ -41,7 +41,7 @@ final class JobsCommand extends ListCommand {
 
   @Override
   List<JsonNode> items() throws IOException {
-    List<String> query = filter.parameters();
+    List<String> query = filter.parameters(false);
     query.add("limit=200");
     if (parent != null) {
       query.add("parent=" + peer.latestRetry(parent));

@@ -142,21 +142,13 @@ public interface CoordinationService {
   void runNow(JobId id);
 
   /**
-   * Deletes finished jobs with their children, payloads, results and logs. Skips any job whose
-   * result a successor still needs. Returns the ids of the deleted jobs.
+   * Deletes finished jobs with their children, payloads, results and logs, and with the jobs that
+   * they retry. Skips a child, a job that has a retry, and a job that an unfinished one names in
+   * {@code payloadFrom}.
+   *
+   * @return the ids of the deleted jobs, without children
    */
   Set<JobId> delete(List<JobId> ids);
-
-  /** Returns a message for the client that explains why {@link #delete} skipped a job. */
-  static String whyNotDeleted(Job job) {
-    if (job.spec().parent() != null) {
-      return "The job is a child of %s, and is deleted together with its parent."
-          .formatted(job.spec().parent());
-    }
-    return job.status().isFinal()
-        ? "Another job still needs this one. Delete it when that job has ended."
-        : "The job is %s. Cancel it first.".formatted(job.status());
-  }
 
   /** The current time, according to the clock that all requesters on this store share. */
   Instant now();

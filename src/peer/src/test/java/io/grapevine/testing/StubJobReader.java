@@ -4,6 +4,7 @@ import io.grapevine.coordination.queue.StoredQueue;
 import io.grapevine.coordination.store.AttemptLogs;
 import io.grapevine.coordination.store.JobFiles;
 import io.grapevine.coordination.store.JobReader;
+import io.grapevine.coordination.store.JobSeries;
 import io.grapevine.coordination.store.SharedStore;
 import io.grapevine.coordination.tree.JobTrees;
 import io.grapevine.job.CallbackStatus;
@@ -51,8 +52,33 @@ public interface StubJobReader extends JobReader {
   }
 
   @Override
-  default boolean isCancelledByPredecessor(JobId id) {
-    return false;
+  default JobSeries series() {
+    return new JobSeries() {
+      @Override
+      public JobId latest(JobId job) {
+        return job;
+      }
+
+      @Override
+      public int countRetries(JobId job) {
+        return 0;
+      }
+
+      @Override
+      public Set<JobId> metPredecessors(JobId job) {
+        return Set.of();
+      }
+
+      @Override
+      public boolean hasUnusableList(JobId job) {
+        return false;
+      }
+
+      @Override
+      public Optional<JobId> findRepeatedAtMostOnce(JobId job) {
+        return Optional.empty();
+      }
+    };
   }
 
   @Override

@@ -87,6 +87,11 @@ public record Job(
     return !status.isFinal() && openAttempt().isEmpty() && lastFailedAttempt().isPresent();
   }
 
+  /** Whether the job is unfinished, and has neither an open attempt nor children. */
+  public boolean isWaiting() {
+    return !status.isFinal() && openAttempt().isEmpty() && !isParent;
+  }
+
   /**
    * Returns a one-line summary of the job's latest error, which is used to group jobs. Empty if the
    * job has had no error or has succeeded.

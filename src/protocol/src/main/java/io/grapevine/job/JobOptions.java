@@ -43,6 +43,8 @@ import org.jspecify.annotations.Nullable;
  *     first; null for none
  * @param trace the submitter's trace context, or null if it had none
  * @param retryOf the finished job that this one repeats. Only the requester sets it
+ * @param overrides the options that retries of this job or of its ancestors have changed, which
+ *     replace those of every descendant; null if there are none
  */
 @RecordBuilder
 public record JobOptions(
@@ -64,7 +66,8 @@ public record JobOptions(
     @Nullable String uniqueKey,
     @Nullable JobId payloadFrom,
     @Nullable TraceParent trace,
-    @Nullable JobId retryOf) {
+    @Nullable JobId retryOf,
+    @Nullable JobOptions overrides) {
   /** The longest timeout that a client may request, which is also the default timeout of a job. */
   public static final Duration MAX_TIMEOUT = Duration.ofDays(365);
 

@@ -71,7 +71,8 @@ public final class OptionRules {
           // Batch items do not inherit the trace, because a trace with one span per item would be
           // too large to use.
           rule(JobOptions::trace, JobOptionsBuilder::trace, DROPPED, PARENT),
-          rule(JobOptions::retryOf, JobOptionsBuilder::retryOf, DROPPED));
+          rule(JobOptions::retryOf, JobOptionsBuilder::retryOf, DROPPED),
+          rule(JobOptions::overrides, JobOptionsBuilder::overrides, KEPT, PARENT, BATCH));
 
   private record Rule<T extends @Nullable Object>(
       Function<JobOptions, T> getter,
@@ -120,33 +121,25 @@ public final class OptionRules {
   }
 
   /**
-   * Returns the options for the retry of a dead job, with the client's requested changes applied.
+   * Returns the options for the retry of a dead job. The client's changes are added to the
+   * overrides of earlier retries.
    */
   public static JobOptions forRetry(JobOptions dead, JobOptions changes) {
-    return merge(
-        rule ->
-            switch (rule.inRetry()) {
-              case KEPT -> dead;
-              case CHANGEABLE -> rule.isSetIn(changes) ? changes : dead;
-              case DROPPED -> JobOptions.DEFAULTS;
-            });
+    JobOptions earlier = Objects.requireNonNullElse(dead.overrides(), JobOptions.DEFAULTS);
+    JobOptions overrides =
+        merge(rule -> rule.inRetry() == CHANGEABLE && rule.isSetIn(changes) ? changes : earlier);
+    JobOptions kept = merge(rule -> rule.inRetry() == DROPPED ? JobOptions.DEFAULTS : dead);
+    return overrides.equals(JobOptions.DEFAULTS)
+        ? kept
+        : withOverrides(kept.toBuilder().overrides(overrides).build());
   }
 
-  /**
-   * Returns the options of a child that runs again because its parent was retried. Changes made by
-   * this retry and by earlier retries also apply to the child.
-   *
-   * @param listed the child's options as given in the list of children
-   * @param lastRun the options of the child's last run, or {@code listed} if it has not run
-   */
-  public static JobOptions forChildOfRetry(
-      JobOptions listed, JobOptions lastRun, JobOptions deadParent, JobOptions retry) {
-    return merge(
-        rule ->
-            switch (rule.inRetry()) {
-              case KEPT, DROPPED -> listed;
-              case CHANGEABLE -> rule.differs(retry, deadParent) ? retry : lastRun;
-            });
+  /** Applies the job's {@linkplain JobOptions#overrides overrides}, if it has any. */
+  public static JobOptions withOverrides(JobOptions options) {
+    JobOptions overrides = options.overrides();
+    return overrides == null
+        ? options
+        : merge(rule -> rule.isSetIn(overrides) ? overrides : options);
   }
 
   private static JobOptions merge(Function<Rule<?>, JobOptions> source) {

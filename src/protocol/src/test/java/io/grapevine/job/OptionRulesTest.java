@@ -46,6 +46,7 @@ class OptionRulesTest {
               TraceParent.parse("00-" + "1".repeat(32) + "-" + "2".repeat(16) + "-01")
                   .orElseThrow())
           .retryOf(JOB)
+          .overrides(JobOptions.builder().maxAttempts(2).build())
           .build();
 
   @Test
@@ -71,21 +72,23 @@ class OptionRulesTest {
   @Test
   void childInheritsWhoMayRunItButNotHowItRuns() throws Exception {
     assertThat(inherited(Content.JSON))
-        .contains("labels", "priority", "workers", "trace")
+        .contains("labels", "priority", "workers", "trace", "overrides")
         .doesNotContain("maxAttempts", "requirements", "callback", "after", "concurrency");
   }
 
   @Test
   void itemInheritsHowItRunsButNotWhen() throws Exception {
     assertThat(inherited(ListTypes.ITEMS))
-        .contains("workers", "maxAttempts", "attemptTimeout", "delivery", "requirements")
+        .contains(
+            "workers", "maxAttempts", "attemptTimeout", "delivery", "requirements", "overrides")
         .doesNotContain("timeout", "runAt", "callback", "after", "concurrency", "trace");
   }
 
   @Test
   void retryTakesOnlyTimeAndAttemptsFromItsChanges() throws Exception {
     assertThat(differences(OptionRules.forRetry(DEFAULTS, ALL), DEFAULTS))
-        .containsExactlyInAnyOrder("timeout", "attemptTimeout", "maxAttempts", "backoff");
+        .containsExactlyInAnyOrder(
+            "timeout", "attemptTimeout", "maxAttempts", "backoff", "overrides");
     assertThat(differences(OptionRules.forRetry(ALL, DEFAULTS), ALL))
         .containsExactlyInAnyOrder("delay", "uniqueKey", "trace", "retryOf");
   }

@@ -220,7 +220,9 @@ public final class CallbackSender implements CallbackAdmission, AutoCloseable {
       double random = ThreadLocalRandom.current().nextDouble();
       CallbackStatus status =
           RetrySchedule.after(attempt.status(), result, clock.instant(), random);
-      store.record(attempt.with(status));
+      if (!store.record(attempt.with(status))) {
+        return;
+      }
       attemptsByState.merge(status.state(), 1L, Long::sum);
       if (status.state() == State.GIVEN_UP) {
         // Log only the receiver, because the full URL may contain a token.

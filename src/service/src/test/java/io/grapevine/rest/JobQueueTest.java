@@ -8,11 +8,9 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 import com.sun.net.httpserver.HttpServer;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.directory.PeerNames;
-import io.grapevine.coordination.queue.StoredQueue;
 import io.grapevine.coordination.schedule.Cron;
 import io.grapevine.coordination.schedule.Schedule;
 import io.grapevine.coordination.schedule.ScheduleService;
-import io.grapevine.coordination.store.JobReader;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
@@ -88,14 +86,13 @@ class JobQueueTest {
           }
         });
     limited.start();
-    peer = startPeer(data, 1_000_000);
+    peer = startPeer(data);
   }
 
-  private static ConfigurableApplicationContext startPeer(Path data, int maxWaiting) {
+  private static ConfigurableApplicationContext startPeer(Path data) {
     return SpringApplication.run(
         GrapevineService.class,
         "--server.port=0",
-        "--grapevine.jobs.max-waiting=" + maxWaiting,
         "--grapevine.access.keys.ada.key=" + ADA,
         "--grapevine.access.keys.ada.right=submit",
         "--grapevine.access.keys.bob.key=" + BOB,
@@ -238,32 +235,6 @@ class JobQueueTest {
   }
 
   @Test
-  void retryThatAFullQueueStopsHalfwayNamesTheCallThatCompletesIt(@TempDir Path data) {
-    ConfigurableApplicationContext usual = peer;
-    try (var small = startPeer(data, 20)) {
-      peer = small;
-      StoredQueue queue = small.getBean(JobReader.class).queue();
-      String head = echo("1", "'delay':'2h'");
-      List<String> successors =
-          Stream.generate(() -> echo("2", "'after':['%s']".formatted(head))).limit(14).toList();
-      cancel(head);
-      await().atMost(PATIENCE).until(() -> queue.size().jobs() == 0);
-      List<String> others = Stream.generate(() -> echo("3", "'delay':'2h'")).limit(12).toList();
-
-      JsonNode answer = call(ADA, "POST", "jobs/retry?status=CANCELLED&limit=1", "", 202);
-
-      String completion = "jobs/" + head + "/retry";
-      assertThat(text(answer, "/skipped/0/detail")).contains("is full", completion);
-      others.forEach(JobQueueTest::cancel);
-      await().atMost(PATIENCE).until(() -> queue.size().jobs() < 10);
-      call(ADA, "POST", completion, "", 202);
-      assertThat(successors).allMatch(id -> get("jobs/" + id, "Job").path("retriedBy").isString());
-    } finally {
-      peer = usual;
-    }
-  }
-
-  @Test
   void retryIsRefusedForAnUnfinishedJobAndForAChild() {
     for (String id :
         List.of(
@@ -275,7 +246,7 @@ class JobQueueTest {
   }
 
   @Test
-  void batchIsListedCancelledRetriedAndDeletedByAFilter() {
+  void batchIsListedCancelledAndRetriedByAFilterButItsCancelledRetryIsDeletedOnlyById() {
     String filter = "label=test=bulk-batch";
     String batch =
         text(call(ADA, "POST", "batches?type=no-worker&" + filter, "{'items':[1,2]}", 202), "/id");
@@ -290,12 +261,17 @@ class JobQueueTest {
     cancel(retry);
     awaitStatus(retry, "CANCELLED");
 
-    call(ADA, "POST", "jobs/delete?status=CANCELLED&" + filter, "", 200);
+    JsonNode answer = call(ADA, "POST", "jobs/delete?status=CANCELLED&" + filter, "", 200);
+    assertThat(answer.path("items")).isEmpty();
+    assertThat(answer.path("skipped"))
+        .hasSize(2)
+        .allMatch(it -> text(it, "/detail").contains(retry));
+    call(ADA, "DELETE", "jobs/" + retry, "", 204);
     assertThat(listed(filter)).isEmpty();
   }
 
   @Test
-  void retryOfABatchReusesItsSuccessesAndTakesNewOptionsAndItsSuccessor() {
+  void retryOfABatchReusesItsSuccessesAndTakesNewOptionsButNotItsSuccessor() {
     String batch = failedBatch();
     String successor = echo("1", "'after':['%s']".formatted(batch));
     assertThat(text(awaitStatus(successor, "CANCELLED"), "/error"))
@@ -314,7 +290,7 @@ class JobQueueTest {
                 "/maxAttempts"))
         .isEqualTo("7");
     assertThat(values(call(BOB, "GET", "jobs?parent=" + retry, "", 200), "id")).isEmpty();
-    assertThat(text(get("jobs/" + successor, "Job"), "/retriedBy")).isNotEmpty();
+    assertThat(text(get("jobs/" + successor, "Job"), "/retriedBy")).isEmpty();
   }
 
   static Stream<String> optionsOfTheContract() {
@@ -961,7 +937,7 @@ UNION ALL VALUES ('', 'MACHINE:%1$s', 'one', 1, 1), ('', 'MACHINE:%1$s', 'other'
   }
 
   @Test
-  void runNowEndsADelayAlsoForTheRetryOfTheJob() {
+  void runNowEndsADelayButTheRetryOfTheJobKeepsItsTime() {
     String id = echo(FAILS, "'delay':'2h'");
 
     call(ADA, "POST", "jobs/" + id + "/run", "", 202);
@@ -969,7 +945,9 @@ UNION ALL VALUES ('', 'MACHINE:%1$s', 'one', 1, 1), ('', 'MACHINE:%1$s', 'other'
     awaitStatus(id, "FAILED");
     assertThat(text(call(ADA, "POST", "jobs/" + id + "/run", "", 409), "/type"))
         .isEqualTo("/problems/wrong-state");
-    awaitStatus(text(call(ADA, "POST", "jobs/" + id + "/retry", "", 202), "/id"), "FAILED");
+    JsonNode retry = call(ADA, "POST", "jobs/" + id + "/retry", "", 202);
+    assertThat(time(retry, "/runAt")).isEqualTo(time(get("jobs/" + id, "Job"), "/runAt"));
+    awaitReason(text(retry, "/id"), "Scheduled for");
   }
 
   @Test

@@ -119,9 +119,9 @@ public interface JobClient {
 
   /**
    * Creates a new job with the payload and options of a job that finished without success. If the
-   * job's predecessors were retried too, the new job waits for those retries. Repeating the call
-   * returns the same job. Like all the methods below, this does not participate in the caller's
-   * transaction.
+   * job's predecessors were retried too, the new job waits for those retries. Its successors are
+   * not retried; use {@link JobSelection#retry} for them. Repeating the call returns the same job.
+   * Like all the methods below, this does not participate in the caller's transaction.
    *
    * @throws JobRejectedException if the job cannot be retried; the message gives the reason
    * @throws java.util.NoSuchElementException if the job is unknown
@@ -135,11 +135,12 @@ public interface JobClient {
   boolean runNow(JobId id);
 
   /**
-   * Deletes a finished job with its payload, result and log. Its idempotency key remains in effect.
+   * Deletes a finished job with its payload, result and log, and with the jobs that it retries. Its
+   * idempotency key remains in effect.
    *
    * @return false if there is no such job
-   * @throws IllegalStateException if the job is unfinished or a child, or if a successor still
-   *     needs its result
+   * @throws IllegalStateException if the job is unfinished, is a child or has a retry, or if an
+   *     unfinished job takes its result as payload
    */
   boolean delete(JobId id);
 

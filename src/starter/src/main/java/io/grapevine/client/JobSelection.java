@@ -27,9 +27,10 @@ public interface JobSelection {
   Stream<JobInfo> stream();
 
   /**
-   * Retries the selected jobs that have not been retried yet, oldest first, as {@link
-   * JobClient#retry} does. If no status was specified, this applies to failed, expired and refused
-   * jobs. Jobs that cannot be retried are skipped.
+   * Retries the selected jobs that have not been retried yet, in the order in which they were first
+   * submitted, as {@link JobClient#retry} does. If no status was specified, this applies to failed,
+   * expired and refused jobs, and to those that were cancelled because a predecessor did not
+   * succeed. Jobs that cannot be retried are skipped.
    *
    * @return the new jobs
    */
@@ -44,8 +45,8 @@ public interface JobSelection {
   long cancel();
 
   /**
-   * Deletes the selected finished jobs, except those whose result a successor still needs, and
-   * returns their number.
+   * Deletes the selected finished jobs as {@link JobClient#delete} does, and returns their number.
+   * It skips the jobs which that method refuses, and cancelled retries.
    *
    * @throws IllegalStateException if no condition was specified
    */

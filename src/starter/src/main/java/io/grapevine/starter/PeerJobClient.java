@@ -17,7 +17,6 @@ import io.grapevine.client.JobSelection;
 import io.grapevine.client.JobStoreException;
 import io.grapevine.client.ScheduleInfo;
 import io.grapevine.coordination.BulkSubmission;
-import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.Submission;
@@ -27,6 +26,7 @@ import io.grapevine.coordination.queue.Queues;
 import io.grapevine.coordination.schedule.Cron;
 import io.grapevine.coordination.schedule.Schedule;
 import io.grapevine.coordination.schedule.ScheduleService;
+import io.grapevine.coordination.store.Deletions;
 import io.grapevine.coordination.store.FailedPart;
 import io.grapevine.coordination.store.JobPage;
 import io.grapevine.coordination.store.JobQuery;
@@ -38,7 +38,6 @@ import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobOptions;
-import io.grapevine.job.JobSpec;
 import io.grapevine.job.ListTypes;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.WorkType;
@@ -470,17 +469,16 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
         .isPresent();
   }
 
-  int cancelAll(List<JobSpec> jobs) {
-    updateStore(() -> service().cancelAll(jobs, "cancelled by the client"));
+  int cancelAll(List<Job> jobs) {
+    updateStore(
+        () ->
+            service().cancelAll(jobs.stream().map(Job::spec).toList(), "cancelled by the client"));
     return jobs.size();
   }
 
   @Override
   public boolean runNow(JobId id) {
-    boolean isWaiting =
-        stored(id)
-            .filter(job -> !job.status().isFinal() && job.openAttempt().isEmpty())
-            .isPresent();
+    boolean isWaiting = stored(id).filter(Job::isWaiting).isPresent();
     if (isWaiting) {
       updateStore(() -> service().runNow(internal(id)));
     }
@@ -490,14 +488,20 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   @Override
   public boolean delete(JobId id) {
     Job job = stored(id).orElse(null);
-    if (job != null && deleteAll(List.of(job.spec())) == 0) {
-      throw new IllegalStateException(CoordinationService.whyNotDeleted(job));
+    Optional<String> refusal =
+        job == null ? Optional.empty() : callStore(() -> deletions().delete(job));
+    if (refusal.isPresent()) {
+      throw new IllegalStateException(refusal.get());
     }
     return job != null;
   }
 
-  int deleteAll(List<JobSpec> jobs) {
-    return callStore(() -> service().delete(jobs.stream().map(JobSpec::id).toList())).size();
+  int deleteSelected(List<Job> jobs) {
+    return jobs.size() - callStore(() -> deletions().deleteSelected(jobs)).size();
+  }
+
+  private Deletions deletions() {
+    return new Deletions(service().store(), service());
   }
 
   @Override
@@ -514,8 +518,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   public JobId retry(JobId id) {
     Job dead = stored(id).orElseThrow(() -> unknown(id));
     try {
-      return new Retries(service().store(), service())
-          .retry(dead, JobOptions.DEFAULTS, request -> accepted(service().submit(request)));
+      return accepted(new Retries(service().store(), service()).retry(dead, JobOptions.DEFAULTS));
     } catch (Retries.NotRetriedException refused) {
       throw new JobRejectedException(Reason.INVALID, String.valueOf(refused.getMessage()), null);
     } catch (StoreAccessException failed) {

@@ -7,8 +7,9 @@ import io.grapevine.client.JobSelection;
 import io.grapevine.client.JobStatus;
 import io.grapevine.coordination.store.JobPage;
 import io.grapevine.coordination.store.JobQuery;
+import io.grapevine.coordination.store.JobQuery.Scope;
+import io.grapevine.coordination.store.JobQueryBuilder;
 import io.grapevine.job.Job;
-import io.grapevine.job.JobSpec;
 import io.grapevine.job.WorkType;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
@@ -68,18 +70,17 @@ final class PeerJobSelection implements JobSelection {
 
   @Override
   public Stream<JobInfo> stream() {
-    return jobs(_ -> true, null).map(client::view);
+    return jobs(_ -> true).map(client::view);
   }
 
   @Override
   public List<JobId> retry() {
-    Predicate<JobStatus> isDead =
-        it ->
-            it.isFinal()
-                && it != JobStatus.SUCCEEDED
-                && (it != JobStatus.CANCELLED || !statuses.isEmpty());
+    Stream<Job> dead =
+        jobs(
+            it -> it.isFinal() && it != JobStatus.SUCCEEDED,
+            (query, cursor) -> query.scope(new Scope.Retriable(cursor, !statuses.isEmpty())));
     List<JobId> retries = new ArrayList<>();
-    for (JobId id : jobs(isDead, false).map(job -> ClientViews.id(job.id())).toList().reversed()) {
+    for (JobId id : dead.map(job -> ClientViews.id(job.id())).toList()) {
       try {
         retries.add(client.retry(id));
       } catch (JobRejectedException rejected) {
@@ -98,33 +99,37 @@ final class PeerJobSelection implements JobSelection {
 
   @Override
   public long delete() {
-    return changeAll(JobStatus::isFinal, client::deleteAll);
+    return changeAll(JobStatus::isFinal, client::deleteSelected);
   }
 
-  private long changeAll(Predicate<JobStatus> filter, ToLongFunction<List<JobSpec>> change) {
+  private long changeAll(Predicate<JobStatus> filter, ToLongFunction<List<Job>> change) {
     Assert.state(
         type != null || key != null || !labels.isEmpty() || !statuses.isEmpty(),
         "This would change all jobs. Add a condition to the selection.");
-    return jobs(filter, null)
-        .map(Job::spec)
-        .gather(Gatherers.windowFixed(PAGE))
-        .mapToLong(change)
-        .sum();
+    return jobs(filter).gather(Gatherers.windowFixed(PAGE)).mapToLong(change).sum();
   }
 
-  private Stream<Job> jobs(Predicate<JobStatus> filter, @Nullable Boolean isRetried) {
+  private Stream<Job> jobs(Predicate<JobStatus> filter) {
+    return jobs(filter, JobQueryBuilder::before);
+  }
+
+  /**
+   * @param paging makes a query continue after the previous page's cursor, which is null at first
+   */
+  private Stream<Job> jobs(
+      Predicate<JobStatus> filter,
+      BiFunction<JobQueryBuilder, io.grapevine.job.@Nullable JobId, JobQueryBuilder> paging) {
     var wanted = EnumSet.allOf(io.grapevine.job.JobStatus.class);
     Predicate<JobStatus> isWanted = filter.and(it -> statuses.isEmpty() || statuses.contains(it));
     wanted.removeIf(it -> !isWanted.test(ClientViews.status(it)));
     UnaryOperator<JobPage> next =
         last ->
             client.list(
-                JobQuery.builder(PAGE)
+                paging
+                    .apply(JobQuery.builder(PAGE), last.next())
                     .statuses(wanted)
-                    .isRetried(isRetried)
                     .type(type)
                     .labels(labels)
-                    .before(last.next())
                     .submitter(submitter)
                     .concurrencyKey(key)
                     .build());

@@ -92,7 +92,40 @@ public final class Admission {
         .or(() -> needsWriter ? overload() : Optional.empty())
         .or(() -> refusal(request, isPending))
         .or(() -> quotas.refusal(List.of(request)))
-        .orElseGet(() -> destination.store(entry(jobFor(request)), key.orElse(null)));
+        .orElseGet(() -> store(request, key.orElse(null), isPending, destination));
+  }
+
+  private Submission store(
+      JobRequest request,
+      JobRequest.@Nullable Key key,
+      Predicate<JobId> isPending,
+      Destination destination) {
+    Submission answer = destination.store(entry(jobFor(request)), key);
+    return answer instanceof Submission.StorageUnavailable
+        ? recheck(List.of(request), isPending).map(BulkSubmission.Refused::reason).orElse(answer)
+        : answer;
+  }
+
+  /**
+   * Checks the predecessors again after a failed write. The write also fails if one has been
+   * deleted since the first check, and that is no fault of the store. This reads the rows, because
+   * the cache learns of a deletion only after its commit.
+   */
+  private Optional<BulkSubmission.Refused> recheck(
+      List<JobRequest> requests, Predicate<JobId> isPending) {
+    try {
+      Set<JobId> stored = RequestRules.validPredecessors(store, requests);
+      return firstRefusal(
+              requests,
+              request ->
+                  request.options().predecessors().stream()
+                      .filter(id -> !stored.contains(id) && !isPending.test(id))
+                      .findFirst()
+                      .flatMap(id -> rules.invalidPredecessor(request, id)))
+          .map(BulkSubmission.Refused.class::cast);
+    } catch (StoreAccessException _) {
+      return Optional.empty();
+    }
   }
 
   /**
@@ -113,8 +146,14 @@ public final class Admission {
         .or(() -> quotas.refusal(requests).map(Admission::refusalOfAll))
         .or(
             () ->
-                destination.apply(
-                    requests.stream().map(this::jobFor).map(this::entry).toList(), keys))
+                destination
+                    .apply(requests.stream().map(this::jobFor).map(this::entry).toList(), keys)
+                    .map(
+                        answer ->
+                            answer instanceof BulkSubmission.Refused refused
+                                    && refused.reason() instanceof Submission.StorageUnavailable
+                                ? recheck(requests, _ -> false).orElse(refused)
+                                : answer))
         .or(() -> recall(keys, requests))
         .orElseGet(() -> refusalOfAll(SchedulerDriver.unavailable(StoreFault.UNAVAILABLE)));
   }

@@ -50,8 +50,9 @@ record ChildAdmission(
   @Override
   public JobEvent.Submitted entry(JobSpec parent, Child child) {
     JobSpec job = admission.jobWithOwnTrace(request(parent, child));
+    JobOptions options = OptionRules.withOverrides(job.options());
     return admission.entry(
-        new JobSpec(job.id(), job.type(), job.payload(), job.options(), parent.id(), job.client()));
+        new JobSpec(job.id(), job.type(), job.payload(), options, parent.id(), job.client()));
   }
 
   private static JobRequest request(JobSpec parent, Child child) {

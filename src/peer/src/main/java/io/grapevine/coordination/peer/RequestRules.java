@@ -224,10 +224,7 @@ final class RequestRules {
     for (JobId id : request.options().predecessors()) {
       if (!isPending.test(id)
           && store.find(id).map(Job::spec).filter(job -> mayPrecede(job, request)).isEmpty()) {
-        String list = request.options().needsSuccessOf(id) ? "after" : "afterAny";
-        return outOfRange(
-            id.equals(request.options().payloadFrom()) ? "payloadFrom" : list,
-            "refers to %s, which is not a stored job or batch of this client".formatted(id));
+        return invalidPredecessor(request, id);
       }
     }
     JobId source = request.options().payloadFrom();
@@ -240,6 +237,15 @@ final class RequestRules {
               .formatted(source));
     }
     return Optional.empty();
+  }
+
+  /** Returns the refusal of a request that names the given job as a predecessor. */
+  Optional<Submission> invalidPredecessor(JobRequest request, JobId id) {
+    String list = request.options().needsSuccessOf(id) ? "after" : "afterAny";
+    return outOfRange(
+        id.equals(request.options().payloadFrom()) ? "payloadFrom" : list,
+        "refers to %s, which is not a stored job or batch of this client, or is a child"
+            .formatted(id));
   }
 
   /**

@@ -54,8 +54,11 @@ public interface CallbackStore {
    */
   Optional<Job> job(JobId id);
 
-  /** Records the result of an attempt, unless a later attempt has been claimed meanwhile. */
-  void record(Entry result);
+  /**
+   * Records the result of an attempt. Returns false if a later attempt has been claimed meanwhile,
+   * or the job was deleted.
+   */
+  boolean record(Entry result);
 
   /** Sets the listener that runs whenever a callback is added. It must not block. */
   void onAdded(Runnable listener);

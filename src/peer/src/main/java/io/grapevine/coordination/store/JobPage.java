@@ -6,7 +6,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A page of jobs, newest first unless the query's scope is {@link JobQuery.Scope.OldestFirst}.
+ * A page of jobs, newest first unless the query's scope is {@link JobQuery.Scope.Retriable}.
  *
  * @param next the cursor after which the next page starts, or null on the last page
  */

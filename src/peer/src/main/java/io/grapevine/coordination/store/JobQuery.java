@@ -54,8 +54,15 @@ public record JobQuery(
     /** Jobs without a parent, and also children if the query filters by worker. */
     record Jobs() implements Scope {}
 
-    /** Jobs without a parent that are newer than the given one, listed with the oldest first. */
-    record OldestFirst(@Nullable JobId after) implements Scope {}
+    /**
+     * Dead jobs without a parent or a retry, ordered by the first job of their series. A
+     * predecessor therefore comes before its successors, however often either has been retried.
+     *
+     * @param after the cursor of the previous page
+     * @param takesAllCancelled whether {@code CANCELLED} matches every cancelled job, and not only
+     *     those whose predecessor did not succeed
+     */
+    record Retriable(@Nullable JobId after, boolean takesAllCancelled) implements Scope {}
 
     /** The children of one job. */
     record ChildrenOf(JobId parent) implements Scope {}
@@ -101,9 +108,7 @@ public record JobQuery(
   private boolean isInScope(JobSpec spec) {
     return switch (scope) {
       case Scope.Jobs() -> spec.parent() == null || worker != null;
-      case Scope.OldestFirst oldest ->
-          spec.parent() == null
-              && (oldest.after() == null || spec.id().compareTo(oldest.after()) > 0);
+      case Scope.Retriable _ -> spec.parent() == null;
       // Do not compare parent ids: a child that a retry has reused still refers to its original
       // parent.
       case Scope.ChildrenOf _ -> spec.parent() != null;

@@ -50,8 +50,8 @@ public interface JobReader {
   /** The job that retries the given job; empty if it has not been retried. */
   Optional<JobId> retriedBy(JobId id);
 
-  /** Whether a job was cancelled because a predecessor did not succeed. */
-  boolean isCancelledByPredecessor(JobId id);
+  /** The series that jobs form with their retries. */
+  JobSeries series();
 
   /** Gives access to the jobs that other requesters run on this store. */
   SharedStore shared();

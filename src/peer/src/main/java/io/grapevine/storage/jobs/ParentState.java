@@ -19,7 +19,7 @@ import tools.jackson.databind.json.JsonMapper;
  *
  * <pre>
  * CHECKING -> EXPANDING -> WAITING -> JOINING -> WAITING (for the last step) -> ENDING
- * after a stop: INHERITING (only a retry) -> CANCELLING -> WAITING -> ENDING
+ * after a stop: CANCELLING -> WAITING -> ENDING
  * </pre>
  */
 final class ParentState {
@@ -38,12 +38,6 @@ final class ParentState {
     CHECKING,
     /** The parent creates a child job for each list entry. */
     EXPANDING,
-    /**
-     * The parent is a retry that was stopped. It adopts the original job's remaining children
-     * unchanged, because otherwise a later retry would rerun the children that have already
-     * succeeded.
-     */
-    INHERITING,
     /** The parent was stopped, and cancels its children. */
     CANCELLING,
     /** The parent waits for its unfinished children. */
@@ -110,16 +104,6 @@ final class ParentState {
     enter(Phase.EXPANDING);
   }
 
-  /**
-   * Records that the given number of additional children were adopted. Zero means that none are
-   * left to adopt.
-   */
-  void inherited(int children) {
-    made += children;
-    open += children;
-    enter(children == 0 ? Phase.CANCELLING : Phase.INHERITING);
-  }
-
   void childrenCancelled(int upToPlace) {
     cancelledUpTo = upToPlace;
     enter(Phase.CANCELLING);
@@ -165,17 +149,11 @@ final class ParentState {
 
   /**
    * Stops the parent because it was cancelled, timed out or ran out of disk space. Only the first
-   * reason is recorded. If the parent is a retry, it ignores the request until it has validated its
-   * list of children, because a later retry needs that list.
-   *
-   * @param isRetry whether the parent inherited its list from the job that it retries
-   * @param isBlocked whether the parent's latest step has failed, in which case it stops without
-   *     validating its list
+   * reason is recorded.
    */
-  void askedToStop(Failure reason, boolean isRetry, boolean isBlocked) {
-    if (stop == null && (phase != Phase.CHECKING || !isRetry || isBlocked)) {
-      stop = reason;
-      enter(isRetry ? Phase.INHERITING : Phase.CANCELLING);
+  void askedToStop(Failure reason) {
+    if (stop == null) {
+      aborted(reason);
     }
   }
 
@@ -193,7 +171,6 @@ final class ParentState {
     Phase following =
         switch (next) {
           case EXPANDING -> made < listed() ? next : Phase.WAITING;
-          case INHERITING -> made < listed() ? next : Phase.CANCELLING;
           case CANCELLING -> cancelledUpTo < lastPlace() ? next : Phase.WAITING;
           case WAITING -> open > 0 ? next : Phase.JOINING;
           case JOINING ->
@@ -223,20 +200,19 @@ final class ParentState {
   }
 
   /**
-   * Returns whether a retry adopts an earlier child with the given status, instead of running it
-   * again.
-   */
-  boolean adopts(JobStatus earlier) {
-    return earlier == JobStatus.SUCCEEDED || phase == Phase.INHERITING;
-  }
-
-  /**
    * Returns whether the parent retains its list for a retry if it finishes now. An invalid or
    * corrupt list is not retained.
    */
   boolean keepsList() {
     return summary != null
         && (stop == null ? firstFailed != null : stop.code() != FailureCode.INTERNAL);
+  }
+
+  /** Returns whether the parent was stopped because its list was refused or its data is corrupt. */
+  boolean isListFaulty() {
+    return stop != null
+        && (stop.code() == FailureCode.INTERNAL
+            || (summary == null && stop.code() == FailureCode.WORK_FAILED));
   }
 
   // Accessors

@@ -20,11 +20,9 @@ import io.grapevine.job.FileList;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
-import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.ListTypes;
-import io.grapevine.job.OptionRules;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.Usage;
@@ -117,13 +115,18 @@ final class ParentStep {
     }
   }
 
+  /**
+   * @param origin the first job that had this parent's list
+   * @param generation the number of retries since that job
+   */
   private record Row(
       JobId root,
+      JobId origin,
+      int generation,
       int depth,
       long version,
       String state,
       String requester,
-      boolean isBlocked,
       boolean isDeleted,
       boolean isWaiting,
       @Nullable String cancellation,
@@ -220,11 +223,12 @@ final class ParentStep {
   private static Row row(ResultSet row, int number) throws SQLException {
     return new Row(
         Columns.job(row, "root"),
+        Columns.job(row, "origin"),
+        row.getInt("generation"),
         row.getInt("depth"),
         row.getLong("version"),
         row.getString("state"),
         row.getString("requester"),
-        row.getString("obstacle") != null,
         row.getBoolean("is_deleted"),
         row.getBoolean("is_waiting"),
         row.getString("cancellation"),
@@ -234,7 +238,7 @@ final class ParentStep {
   private void takeStep(boolean isStalled) throws IOException {
     try {
       if (isStalled) {
-        state.askedToStop(StalledTrees.NO_SPACE, isRetry(), true);
+        state.askedToStop(StalledTrees.NO_SPACE);
       }
       if (spec.payload().mediaType().equals(ListTypes.COMMON_ITEMS) && state.stop() == null) {
         throw new RefusedException(
@@ -267,7 +271,7 @@ final class ParentStep {
   }
 
   private void advance() throws IOException {
-    reasonToStop().ifPresent(reason -> state.askedToStop(reason, isRetry(), row.isBlocked()));
+    reasonToStop().ifPresent(state::askedToStop);
     count();
     // Commit the stop reason and the counts first, because they must survive a failure of the step,
     // and a join reads them from the store.
@@ -280,7 +284,6 @@ final class ParentStep {
         advance();
       }
       case EXPANDING -> expand();
-      case INHERITING -> inherit();
       case CANCELLING -> cancelChildren();
       case WAITING -> {}
       case JOINING -> join();
@@ -302,12 +305,12 @@ final class ParentStep {
                 FailureCode.DEADLINE_EXCEEDED, "The job timed out before its children finished."));
   }
 
-  /**
-   * Returns whether the parent inherited its list from the job that it retries, instead of
-   * producing it in its own attempt.
-   */
-  private boolean isRetry() {
-    return spec.options().retryOf() != null && job.job().attempts().isEmpty();
+  /** Whether the parent finishes without a list that a retry could use, if it finishes now. */
+  private boolean leavesListUnusable() {
+    // A list that was never checked is not kept. That is no loss if it is also a payload, or an
+    // earlier job has it.
+    boolean isOnlyCopy = !spec.isBatch() && row.generation() == 0;
+    return state.isListFaulty() || (state.summary() == null && isOnlyCopy);
   }
 
   /** Stores the state together with the rows that were added since the last commit. */
@@ -327,7 +330,7 @@ final class ParentStep {
                           sql("save_parent")
                               .with("wake_at", wakeAt)
                               .with("stopping", state.stop() != null)
-                              .with("reusable", hasEnded && state.keepsList())
+                              .with("unusable", hasEnded && leavesListUnusable())
                               .with("state", next)
                               .with("job", spec.id())
                               .with("version", version))
@@ -352,9 +355,20 @@ final class ParentStep {
   private Content list() {
     return spec.isBatch()
         ? spec.payload()
-        : context
-            .trees()
-            .resultOf(job.job().isParent() ? spec.id() : requireNonNull(spec.options().retryOf()));
+        : context.trees().resultOf(job.job().isParent() ? spec.id() : listHolder());
+  }
+
+  /** Returns the newest earlier job that has stored this retry's list as its result. */
+  private JobId listHolder() {
+    return earlierParents("list_holder").stream().findFirst().orElse(row.origin());
+  }
+
+  private List<JobId> earlierParents(String statement) {
+    return context
+        .trees()
+        .query(
+            sql(statement).with("origin", row.origin()).with("generation", row.generation()),
+            JobTables::id);
   }
 
   private void check() throws IOException {
@@ -388,8 +402,8 @@ final class ParentStep {
         commit();
       } else {
         if (!spec.isBatch()) {
-          JobId repeated = requireNonNull(spec.options().retryOf());
-          writes.add(batch -> tables.files.shareResult(batch, repeated, spec.id(), Role.RESULT));
+          JobId holder = listHolder();
+          writes.add(batch -> tables.files.shareResult(batch, holder, spec.id(), Role.RESULT));
         }
         record(
             new JobEvent.FannedOut(spec.id(), context.clock().instant(), null, null),
@@ -427,15 +441,16 @@ final class ParentStep {
     int place = state.made();
     int end = Math.min(state.listed(), place + MAX_CHILDREN_PER_STEP);
     Map<Integer, Job> earlier = earlierChildren(place, end);
-    JobOptions earlierOptions = earlierOptions();
     Content list = list();
     ChildList entries = new ChildList(list, spec.type(), state.offset());
     for (long bytes = 0; place < end && bytes < MAX_BYTES_PER_STEP; ) {
       Child child = requireNonNull(entries.next());
       Job before = earlier.get(++place);
-      if (!adopt(place, before)) {
-        link(place, insert(grouped(retried(child, before, earlierOptions))));
-      }
+      link(
+          place,
+          before != null && before.status() == JobStatus.SUCCEEDED
+              ? adopt(before)
+              : insert(grouped(retried(child, before))));
       bytes +=
           child.payload().body().size() + FILE_ROW_WEIGHT * child.payload().files().text().size();
     }
@@ -459,41 +474,27 @@ final class ParentStep {
         });
   }
 
-  private void inherit() {
-    int place = state.made();
-    Map<Integer, Job> earlier =
-        earlierChildren(place, Math.min(state.listed(), place + MAX_CHILDREN_PER_STEP));
-    while (adopt(place + 1, earlier.get(place + 1))) {
-      place++;
-    }
-    state.inherited(place - state.made());
-    commit();
+  /** Makes a child of an earlier job in the series a child of this one. */
+  private JobId adopt(Job earlier) {
+    writes.add(
+        batch -> batch.add(sql("adopt_child").with("id", earlier.id()).with("parent", spec.id())));
+    return earlier.id();
   }
 
   /**
-   * Adopts a child of the retried job. Returns false if that child no longer exists or must run
-   * again.
+   * Returns, by position, the newest child that an earlier job has made from the same list. A
+   * parent makes its children in order, so each of those jobs covers a prefix of the list.
    */
-  private boolean adopt(int place, @Nullable Job earlier) {
-    if (earlier == null || !state.adopts(earlier.status())) {
-      return false;
-    }
-    link(place, earlier.id());
-    writes.add(
-        batch -> batch.add(sql("adopt_child").with("id", earlier.id()).with("parent", spec.id())));
-    return true;
-  }
-
-  /** Returns the retried job's children in the given range, by position. */
   private Map<Integer, Job> earlierChildren(int after, int end) {
+    List<JobId> ids = new ArrayList<>();
+    for (JobId parent :
+        row.generation() == 0 ? List.<JobId>of() : earlierParents("earlier_parents")) {
+      if (after + ids.size() < end) {
+        ids.addAll(childrenBetween(parent, after + ids.size(), end));
+      }
+    }
     Map<Integer, Job> byPlace = new HashMap<>();
-    JobId repeated = isRetry() ? spec.options().retryOf() : null;
-    if (repeated != null
-        && !context
-            .trees()
-            .query(sql("is_reusable").with("job", repeated), JobTables::id)
-            .isEmpty()) {
-      List<JobId> ids = childrenBetween(repeated, after, end);
+    if (!ids.isEmpty()) {
       tables.findAll(ids).forEach((id, child) -> byPlace.put(after + 1 + ids.indexOf(id), child));
     }
     return byPlace;
@@ -507,21 +508,13 @@ final class ParentStep {
             JobTables::id);
   }
 
-  private JobOptions earlierOptions() {
-    return Optional.ofNullable(spec.options().retryOf())
-        .flatMap(tables::find)
-        .map(it -> it.job().spec())
-        .orElse(spec)
-        .options();
-  }
-
-  private Child retried(Child child, @Nullable Job before, JobOptions earlier) {
-    JobOptions own = before == null ? child.options() : before.spec().options();
-    JobOptions options =
-        OptionRules.forChildOfRetry(child.options(), own, earlier, spec.options()).toBuilder()
-            .retryOf(before == null ? null : before.id())
-            .build();
-    return new Child(child.type(), child.payload(), options);
+  private static Child retried(Child child, @Nullable Job before) {
+    return before == null
+        ? child
+        : new Child(
+            child.type(),
+            child.payload(),
+            child.options().toBuilder().retryOf(before.id()).build());
   }
 
   /** Gives an item of a batch the concurrency key of its group, if it has one. */
@@ -596,16 +589,25 @@ final class ParentStep {
                 it.getString("type"),
                 it.getString("code_version"),
                 it.getInt("out_of_space") == 1);
-    for (Uncounted child :
+    List<Uncounted> ended =
         context.call(
             batch ->
                 batch.query(
                     sql("uncounted_children")
                         .with("parent", spec.id())
                         .with("limit", MAX_CHILDREN_PER_STEP),
-                    mapper))) {
+                    mapper));
+    // The size of a series already includes an adopted child, through the job that has made it.
+    Map<JobId, Job> stored =
+        row.generation() == 0 || ended.isEmpty()
+            ? Map.of()
+            : tables.findAll(ended.stream().map(Uncounted::job).toList());
+    for (Uncounted child : ended) {
+      Job found = stored.get(child.job());
+      boolean isAdopted = found != null && !spec.id().equals(found.spec().parent());
       Optional.ofNullable(child.codeVersion()).ifPresent(it -> state.ranWith(child.type(), it));
-      int sequence = state.ended(child.job(), child.outcome(), child.bytes() + ROW_BYTES);
+      int sequence =
+          state.ended(child.job(), child.outcome(), isAdopted ? 0 : child.bytes() + ROW_BYTES);
       writes.add(
           batch -> {
             batch.add(sql("mark_counted").with("id", child.job()));
@@ -618,7 +620,7 @@ final class ParentStep {
       // If the child failed for lack of disk space, stop the parent. Otherwise the remaining
       // children would wait for space too, and hold up the next job tree.
       if (child.isOutOfSpace() && !spec.isBatch()) {
-        state.askedToStop(StalledTrees.NO_SPACE, isRetry(), false);
+        state.askedToStop(StalledTrees.NO_SPACE);
       }
     }
   }
@@ -631,15 +633,21 @@ final class ParentStep {
       return;
     }
     int place = state.made() + 1;
-    Child listed = requireNonNull(new ChildList(list(), spec.type(), state.offset()).next());
-    Child last =
-        new Child(
-            listed.type(), joinedResults(listed.resultsIn(), listed.payload()), listed.options());
+    Job before = earlierChildren(place - 1, place).get(place);
     JobId step =
-        insert(retried(last, earlierChildren(place - 1, place).get(place), earlierOptions()));
+        before != null && before.status() == JobStatus.SUCCEEDED
+            ? adopt(before)
+            : insert(retried(lastStep(), before));
     link(place, step);
     state.lastStepMade(step);
     commit();
+  }
+
+  /** Returns the last entry of the list, with the children's results in its payload. */
+  private Child lastStep() throws IOException {
+    Child listed = requireNonNull(new ChildList(list(), spec.type(), state.offset()).next());
+    return new Child(
+        listed.type(), joinedResults(listed.resultsIn(), listed.payload()), listed.options());
   }
 
   private Failure failureOf(JobId first) {

@@ -209,7 +209,10 @@ final class Promotion {
     return successors;
   }
 
-  /** Removes the links to jobs that have finished, and unblocks or cancels their successors. */
+  /**
+   * Unblocks or cancels the successors of finished jobs. A link records a success, so that it still
+   * counts for a retry after the predecessor was deleted.
+   */
   private void updateSuccessors(Map<JobId, Ended> ends, Set<JobId> successors) throws SQLException {
     RowMapper<Link> mapper =
         (row, _) ->
@@ -219,6 +222,7 @@ final class Promotion {
                 row.getInt("vital") == 1,
                 row.getBoolean("needs_result"));
     List<Sql> cancellations = new ArrayList<>();
+    List<Sql> met = new ArrayList<>();
     Map<JobId, Ended> sources = new HashMap<>();
     Map<JobId, String> errors =
         tables.errors(
@@ -232,7 +236,12 @@ final class Promotion {
                 .with("successors", successors),
             mapper)) {
       Ended job = link.predecessor();
-      if (job.outcome() != JobStatus.SUCCEEDED && link.needsSuccess()) {
+      if (job.outcome() == JobStatus.SUCCEEDED) {
+        met.add(tables.sql("mark_met").with("predecessor", job.id()).with("job", link.job()));
+        if (link.needsResult() && job.resultType() != null) {
+          sources.put(link.job(), job);
+        }
+      } else if (link.needsSuccess()) {
         cancellations.add(
             tables
                 .sql("cancel_successor")
@@ -244,10 +253,9 @@ final class Promotion {
                         job.outcome(),
                         errors.getOrDefault(job.id(), "The job is damaged."))));
         hasMore = true;
-      } else if (link.needsResult() && job.resultType() != null) {
-        sources.put(link.job(), job);
       }
     }
+    batch.executeAll(met);
     batch.executeAll(cancellations);
     if (!sources.isEmpty()) {
       passResults(sources);

@@ -8,6 +8,7 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.GroupWriter;
 import io.grapevine.storage.sql.Sql;
 import io.grapevine.storage.sql.Statements;
 import io.grapevine.storage.sql.StoreFailures;
@@ -153,14 +154,16 @@ final class SqlCallbackStore implements CallbackStore {
   }
 
   @Override
-  public void record(Entry result) {
-    write(
+  public boolean record(Entry result) {
+    GroupWriter.Call<Boolean> change =
         batch -> {
-          if (compareAndSet(batch, result, result.status().attempts())
-              && result.status().nextAttemptAt() == null) {
+          boolean isCurrent = compareAndSet(batch, result, result.status().attempts());
+          if (isCurrent && result.status().nextAttemptAt() == null) {
             tables.files.markChanged(batch, result.job());
           }
-        });
+          return isCurrent;
+        };
+    return StoreFailures.join(database.writer().call(change));
   }
 
   private boolean compareAndSet(WriteBatch batch, Entry next, int expectedAttempts)

@@ -15,6 +15,7 @@ import io.grapevine.coordination.store.AttemptLogs;
 import io.grapevine.coordination.store.JobFiles;
 import io.grapevine.coordination.store.JobPage;
 import io.grapevine.coordination.store.JobQuery;
+import io.grapevine.coordination.store.JobSeries;
 import io.grapevine.coordination.store.JobStore;
 import io.grapevine.coordination.store.SharedStore;
 import io.grapevine.coordination.tree.JobTrees;
@@ -36,10 +37,10 @@ import io.grapevine.scheduler.queue.Lanes;
 import io.grapevine.storage.files.SqlJobFiles;
 import io.grapevine.storage.jobs.JobTables.NewJob;
 import io.grapevine.storage.jobs.UnfinishedJob.Change;
+import io.grapevine.storage.maintenance.JobRows;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.GroupWriter;
 import io.grapevine.storage.sql.KeyTakenException;
-import io.grapevine.storage.sql.Sql;
 import io.grapevine.storage.sql.StoreException;
 import io.grapevine.storage.sql.StoreFailures;
 import io.grapevine.storage.sql.Write;
@@ -52,6 +53,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -94,6 +96,9 @@ public final class SqlJobStore implements JobStore {
 
   private static final Duration CANCEL_TIMEOUT = Duration.ofSeconds(8);
 
+  /** How long a deletion waits for row locks, and for the update of a job's successors. */
+  private static final Duration BUSY_TIMEOUT = Duration.ofSeconds(2);
+
   /**
    * The idempotency keys that are being written. A second request with the same key waits here,
    * because a conflict in the database would roll back the whole group commit.
@@ -106,6 +111,7 @@ public final class SqlJobStore implements JobStore {
   private final JobTables tables;
   private final Claims claims;
   private final JobCache cache;
+  private final JobSeries series;
 
   SqlJobStore(SqlBackend backend) {
     this.backend = backend;
@@ -114,6 +120,7 @@ public final class SqlJobStore implements JobStore {
     this.tables = backend.tables;
     this.claims = backend.claims;
     this.cache = backend.cache;
+    this.series = new SqlJobSeries(database);
   }
 
   @Override
@@ -377,22 +384,34 @@ public final class SqlJobStore implements JobStore {
 
   @Override
   public Set<JobId> delete(List<JobId> ids) {
-    GroupWriter.Call<List<JobId>> deletion =
+    Set<JobId> deleted = new HashSet<>();
+    long deadline = System.nanoTime() + BUSY_TIMEOUT.toNanos();
+    for (List<JobId> left = ids; !left.isEmpty(); ) {
+      JobRows.Deletion step = deleteSome(left);
+      deleted.addAll(step.deleted());
+      left = new ArrayList<>(step.left());
+      left.addAll(System.nanoTime() - deadline < 0 ? step.busy() : List.of());
+    }
+    return deleted;
+  }
+
+  private JobRows.Deletion deleteSome(List<JobId> ids) {
+    GroupWriter.Call<JobRows.Deletion> deletion =
         batch -> {
           // Run a promotion first, because a finished job cannot be deleted until the jobs that
           // wait for it have been updated.
           var _ = new Promotion(batch, tables, backend.clock.instant()).run();
-          return tables.delete(
+          return tables.deleteSeries(
               batch, batch.query(tables.sql("deletable_jobs").with("ids", ids), JobTables::id));
         };
-    List<JobId> deleted = StoreFailures.join(writer.call(deletion));
+    JobRows.Deletion step = StoreFailures.join(writer.call(deletion));
     backend.counts.deadJobsChanged();
-    for (JobId id : deleted) {
+    for (JobId id : step.deleted()) {
       cache.remove(id);
       database.notifications().publish(SqlBackend.DELETED_HINT + id);
     }
     backend.wake();
-    return Set.copyOf(deleted);
+    return step;
   }
 
   @Override
@@ -628,9 +647,8 @@ public final class SqlJobStore implements JobStore {
   }
 
   @Override
-  public boolean isCancelledByPredecessor(JobId id) {
-    Sql marked = tables.sql("cancelled_by_predecessor").with("id", id);
-    return !read(database.query(marked, JobTables::id)::list).isEmpty();
+  public JobSeries series() {
+    return series;
   }
 
   @Override
@@ -689,9 +707,8 @@ public final class SqlJobStore implements JobStore {
   public JobPage list(JobQuery query) {
     return read(
         () -> {
-          List<JobId> ids = tables.page(query);
-          boolean isLast = ids.size() <= query.limit();
-          List<JobId> shown = isLast ? ids : ids.subList(0, query.limit());
+          List<JobTables.Listed> page = tables.page(query);
+          List<JobId> shown = page.stream().limit(query.limit()).map(JobTables.Listed::id).toList();
           // Collect the jobs in a single pass, so that a job that finishes concurrently is not
           // missed.
           Map<JobId, Job> found = new HashMap<>();
@@ -705,7 +722,8 @@ public final class SqlJobStore implements JobStore {
                   .filter(Objects::nonNull)
                   .filter(query::matches)
                   .toList();
-          return new JobPage(jobs, isLast ? null : shown.getLast());
+          return new JobPage(
+              jobs, page.size() > shown.size() ? page.get(shown.size() - 1).cursor() : null);
         });
   }
 

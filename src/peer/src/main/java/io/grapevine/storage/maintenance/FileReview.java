@@ -24,6 +24,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -178,9 +179,9 @@ final class FileReview {
     } else if (use.getBytes("needed_by") != null) {
       setState(use, FileState.NEEDED, now + MAX_UNREVIEWED_NANOS, use.getBytes("needed_by"));
     } else if (freshUntil > now) {
-      setState(use, FileState.FRESH, freshUntil, use.getBytes("root"));
+      setState(use, FileState.FRESH, freshUntil, use.getBytes("latest_job"));
     } else {
-      setState(use, evictableState(use), null, use.getBytes("root"));
+      setState(use, evictableState(use), null, use.getBytes("latest_job"));
     }
   }
 
@@ -353,7 +354,9 @@ final class FileReview {
                   .with("limit", rowsLeft),
               use -> {
                 roots.add(Columns.job(use, "root"));
-                incomplete.add(Columns.job(use, "reused_by"));
+                Optional.ofNullable(use.getBytes("reused_by"))
+                    .map(Columns::job)
+                    .ifPresent(incomplete::add);
                 delete(use);
               });
       batch.execute(files.sql("forbid_reuse").with("jobs", incomplete));

@@ -5,7 +5,6 @@ import io.grapevine.storage.sql.Sql;
 import io.grapevine.storage.sql.WriteBatch;
 import java.sql.SQLException;
 import java.util.List;
-import java.util.Optional;
 
 /** The operations on the job tables that the maintenance tasks need. */
 public interface JobRows {
@@ -13,10 +12,18 @@ public interface JobRows {
   Sql sql(String name);
 
   /**
-   * Deletes finished jobs, except those that another transaction has locked.
+   * The result of one transaction.
    *
-   * @return the deleted jobs; empty if they have too many idempotency keys to update in one
-   *     transaction, in which case the caller repeats the call
+   * @param deleted the deleted jobs, including the earlier jobs of their series
+   * @param left the jobs that did not fit into the transaction
+   * @param busy the jobs of whose series a member is locked, or has successors that have not been
+   *     updated yet
    */
-  Optional<List<JobId>> tryDelete(WriteBatch batch, List<JobId> jobs) throws SQLException;
+  record Deletion(List<JobId> deleted, List<JobId> left, List<JobId> busy) {}
+
+  /**
+   * Deletes some of the given jobs, each with its whole series. Ignores a job unless it is
+   * finished, and the latest of its series.
+   */
+  Deletion deleteSeries(WriteBatch batch, List<JobId> jobs) throws SQLException;
 }

@@ -56,9 +56,10 @@ import org.springframework.jdbc.core.RowMapper;
  * released are then deleted entirely.
  *
  * <p>A tree counts as one job with the total size of all its jobs, and its children are deleted
- * after its root. A job is retained while its callback is pending, and until the jobs that wait for
- * it have been updated. An idempotency key is retained for a day, even if its job is deleted
- * earlier.
+ * after its root. So does a series of retries, which has the age of its latest job, and its latest
+ * outcome other than {@code CANCELLED}. A series is retained while a callback is pending, and until
+ * the jobs that wait for it have been updated. An idempotency key is retained for a day, even if
+ * its job is deleted earlier.
  *
  * <p>Counting scans an entire index, so a large store is recounted only after it has grown by 1%.
  * The cost is thus proportional to the rate of change, and the limits may be exceeded by that
@@ -104,7 +105,7 @@ public final class Retention implements AutoCloseable {
   private static final int KEYS_PER_WRITE = 1_000;
   private static final Size EVERYTHING = new Size(Long.MAX_VALUE, Long.MAX_VALUE);
 
-  /** Maximum number of jobs deleted per transaction. */
+  /** Maximum number of jobs that one query selects for deletion. */
   private static final int JOBS_PER_WRITE = 250;
 
   /** The approximate number of payload bytes dropped per transaction. */
@@ -369,7 +370,7 @@ public final class Retention implements AutoCloseable {
     changesAtCount = counts.changes();
     grownBytes.reset();
     Map<List<String>, Account> accounts = new LinkedHashMap<>();
-    List<Sum> chunk = List.of(new Sum("", "", 0, 0, Size.ZERO, 0));
+    List<Sum> chunk = List.of(new Sum("", "", "", 0, 0, Size.ZERO, 0));
     for (long rows = ROWS_PER_COUNT; rows == ROWS_PER_COUNT; countedRows += rows) {
       Sum last = chunk.getLast();
       chunk =
@@ -390,11 +391,15 @@ public final class Retention implements AutoCloseable {
         if (sum.oldest() != Long.MAX_VALUE) {
           Account account =
               accounts.computeIfAbsent(
-                  List.of(sum.outcome(), sum.client()),
+                  List.of(sum.countedAs(), sum.client()),
                   _ ->
                       new Account(
-                          sum.client(), JobStatus.valueOf(sum.outcome()), Size.ZERO, sum.oldest()));
+                          sum.client(),
+                          JobStatus.valueOf(sum.countedAs()),
+                          Size.ZERO,
+                          sum.oldest()));
           account.size = account.size.plus(sum.size());
+          account.oldest = Math.min(account.oldest, sum.oldest());
         }
       }
     }
@@ -456,18 +461,19 @@ public final class Retention implements AutoCloseable {
     return call(batch -> batch.query(query, mapper));
   }
 
-  /** Deletes jobs, except those whose rows are locked. */
+  /** Deletes jobs with their series, except those whose rows are locked. */
   private Size delete(List<Finished> jobs) {
     List<JobId> ids = jobs.stream().map(Finished::id).toList();
-    Optional<List<JobId>> done = Optional.empty();
-    while (done.isEmpty() && !jobs.isEmpty() && !task.isClosed()) {
-      done = call(batch -> tables.tryDelete(batch, ids));
+    Set<JobId> gone = new LinkedHashSet<>();
+    for (List<JobId> left = ids; !left.isEmpty() && !task.isClosed(); ) {
+      List<JobId> next = left;
+      JobRows.Deletion step = call(batch -> tables.deleteSeries(batch, next));
+      gone.addAll(step.deleted());
+      left = step.left();
     }
-    Set<JobId> gone = new LinkedHashSet<>(done.orElse(List.of()));
     gone.forEach(listener);
-    return new Size(
-        gone.size(),
-        jobs.stream().filter(job -> gone.contains(job.id())).mapToLong(Finished::bytes).sum());
+    List<Finished> deleted = jobs.stream().filter(job -> gone.contains(job.id())).toList();
+    return new Size(deleted.size(), deleted.stream().mapToLong(Finished::bytes).sum());
   }
 
   private void shrinkFile() {
@@ -510,13 +516,21 @@ public final class Retention implements AutoCloseable {
 
   /**
    * One account's totals within one chunk of the count. {@code oldest} is {@link Long#MAX_VALUE} if
-   * the chunk has no deletable root job.
+   * the chunk has no deletable root job. {@code countedAs} differs from {@code outcome} for a
+   * cancelled retry.
    */
   private record Sum(
-      String outcome, String client, long rows, long latest, Size size, long oldest) {
+      String outcome,
+      String countedAs,
+      String client,
+      long rows,
+      long latest,
+      Size size,
+      long oldest) {
     static Sum of(ResultSet row, int number) throws SQLException {
       return new Sum(
           row.getString("outcome"),
+          row.getString("counted_as"),
           row.getString("client"),
           row.getLong("row_count"),
           row.getLong("latest"),

@@ -68,26 +68,30 @@ UPDATE ${schema}.file_uses SET review_at = 0, depends_on = NULL WHERE job = :job
 -- name: is_released
 -- The parts of a tree that failed for lack of disk space count as released, so that the next tree can use that space.
 -- The first condition also covers such a tree inside a batch that is still running.
-coalesce(top.released, CASE WHEN ${parent_is_out_of_space} THEN 1
-  WHEN top.batch IS NULL AND (used.job <> top.id OR role = 'RESULT') THEN top.out_of_space END)
+coalesce(latest.released, CASE WHEN ${parent_is_out_of_space} THEN 1
+  WHEN top.batch IS NULL AND (used.job <> top.id OR role = 'RESULT') THEN latest.out_of_space END)
 
 -- name: uses
 -- Selects each file reference together with the state of its job tree. The root is looked up each time, because a retry
--- moves children to another tree. needed_by is the nearest job that still needs the file. fresh_since is the start of
--- the file's one-hour protection, if it has one. reused_by is the job that a retry must split again if the file is
--- deleted.
-SELECT used.job AS job, digest, role, used.client AS client, since, top.id AS root,
-  CASE WHEN ${parent_is_out_of_space} THEN above.id ELSE top.id END AS reused_by,
-  top.outcome <> 'SUCCEEDED' AS is_dead, ${is_released} AS released,
+-- moves children to another tree. The files of a series are kept as one, so its latest job decides their state. needed_by
+-- is the nearest job that still needs the file. fresh_since is the start of the file's one-hour protection, if it has
+-- one. reused_by is the job whose list a retry cannot use if the file is deleted; the retry of a child has its own
+-- references to the payload.
+SELECT used.job AS job, digest, role, used.client AS client, since, top.id AS root, latest.id AS latest_job,
+  CASE WHEN role = 'PAYLOAD' AND own.parent IS NOT NULL AND own.retried_by IS NOT NULL THEN NULL
+    WHEN ${parent_is_out_of_space} THEN above.id ELSE top.id END AS reused_by,
+  latest.outcome <> 'SUCCEEDED' AS is_dead, ${is_released} AS released,
   own.outcome = 'SUCCEEDED' AND own.parent IS NOT NULL
     AND (role = 'PAYLOAD' OR (above.outcome = 'SUCCEEDED' AND above.batch IS NULL)) AS is_spent,
-  CASE WHEN ${is_released} IS NULL AND (role = 'RESULT' OR top.outcome <> 'SUCCEEDED') THEN top.finished_at END AS fresh_since,
+  CASE WHEN ${is_released} IS NULL AND (role = 'RESULT' OR latest.outcome <> 'SUCCEEDED') THEN latest.finished_at END AS fresh_since,
   coalesce(
     CASE WHEN own.outcome IS NULL THEN used.job WHEN above.outcome IS NULL THEN own.parent
       WHEN top.outcome IS NULL AND NOT ${parent_is_out_of_space} THEN coalesce(top.id, used.job) END,
-    (SELECT id FROM ${schema}.jobs WHERE id = top.retried_by AND finished_at IS NULL),
-    (SELECT id FROM ${schema}.jobs WHERE role = 'RESULT' AND payload_from = top.id AND outcome IS NULL LIMIT 1),
-    (SELECT CASE WHEN next_attempt_at IS NOT NULL THEN job END FROM ${schema}.callbacks WHERE job = top.id)) AS needed_by
+    CASE WHEN latest.id <> top.id AND latest.outcome IS NULL THEN latest.id END,
+    (SELECT id FROM ${schema}.jobs WHERE role = 'RESULT' AND payload_from = latest.id AND outcome IS NULL LIMIT 1),
+    (SELECT CASE WHEN next_attempt_at IS NOT NULL THEN job END FROM ${schema}.callbacks WHERE job = top.id),
+    (SELECT id FROM ${schema}.jobs member WHERE member.series = top.series
+      AND (SELECT next_attempt_at FROM ${schema}.callbacks WHERE job = member.id) IS NOT NULL LIMIT 1)) AS needed_by
 FROM ${schema}.file_uses used
 LEFT JOIN ${schema}.jobs own ON own.id ${equals used.job}
 LEFT JOIN ${schema}.jobs above ON above.id ${equals own.parent}
@@ -96,6 +100,8 @@ LEFT JOIN ${schema}.jobs top ON top.id ${equals CASE WHEN above.parent IS NULL T
     SELECT id, parent FROM ${schema}.jobs WHERE id = above.parent
     UNION ALL SELECT parent, (SELECT parent FROM ${schema}.jobs WHERE id = upward.parent) FROM upward WHERE parent IS NOT NULL)
   SELECT id FROM upward WHERE parent IS NULL) END}
+LEFT JOIN ${schema}.jobs latest ON latest.id ${equals CASE WHEN top.series IS NULL THEN top.id ELSE (
+  SELECT id FROM ${schema}.jobs WHERE series = top.series AND coalesce(kept_as, '') <> 'RETRIED') END}
 
 -- name: due_uses
 ${uses} WHERE review_at <= :now ORDER BY review_at LIMIT :limit
@@ -149,5 +155,5 @@ WHERE digest = :digest AND client = :client AND is_needed = 0 LIMIT :limit
 ${uses} WHERE digest = :digest AND used.client = :client LIMIT 1
 
 -- name: forbid_reuse
--- If one of a tree's files was evicted, a retry of that tree must start from scratch.
-UPDATE ${schema}.fan_outs SET reusable = 0 WHERE job ${anyOf :jobs} AND reusable = 1
+-- If one of a tree's files was evicted, a retry cannot reuse its children.
+UPDATE ${schema}.fan_outs SET unusable = 1 WHERE job ${anyOf :jobs} AND unusable = 0

@@ -20,13 +20,13 @@ UNION ALL SELECT id FROM (
     AND (SELECT stopping = 0 AND ${is_mine} FROM ${schema}.fan_outs WHERE job = id) ORDER BY submitted_at LIMIT 100) cancelled
 
 -- name: load_parent
-SELECT root, depth, fan_outs.version AS version, state, fan_outs.requester AS requester, obstacle,
+SELECT root, origin, generation, depth, fan_outs.version AS version, state, fan_outs.requester AS requester,
   id IS NULL AS is_deleted, waits_for = 'CHILDREN' AS is_waiting, cancellation, expires_at
 FROM ${schema}.fan_outs LEFT JOIN ${schema}.jobs ON id = job WHERE job = :job
 
 -- name: save_parent
-UPDATE ${schema}.fan_outs SET version = version + 1, wake_at = :wake_at, stopping = :stopping, reusable = :reusable, state = :state,
-  obstacle = NULL
+UPDATE ${schema}.fan_outs SET version = version + 1, wake_at = :wake_at, stopping = :stopping, state = :state,
+  unusable = ${greatest}(unusable, :unusable), obstacle = NULL
 WHERE job = :job AND version = :version
 
 -- name: take_over_parent
@@ -56,8 +56,14 @@ SELECT * FROM ${rows parent bytea, place integer, job bytea}
 -- name: adopt_child
 UPDATE ${schema}.jobs SET parent = given.parent, counted = NULL FROM ${rows id bytea, parent bytea} WHERE jobs.id ${equals given.id}
 
--- name: is_reusable
-SELECT job FROM ${schema}.fan_outs WHERE job = :job AND reusable = 1
+-- name: with_same_list
+SELECT job FROM ${schema}.fan_outs WHERE origin = :origin AND generation < :generation
+
+-- name: earlier_parents
+${with_same_list} ORDER BY generation DESC
+
+-- name: list_holder
+${with_same_list} AND (SELECT result_type FROM ${schema}.jobs WHERE id = job) IS NOT NULL ORDER BY generation DESC LIMIT 1
 
 -- name: children_between
 SELECT job FROM ${schema}.children WHERE parent = :parent AND place > :after AND place <= :up_to ORDER BY place

@@ -89,8 +89,6 @@ import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Scheduled jobs and schedules, with a real requester on a real store. The test moves the clock,
@@ -915,52 +913,42 @@ abstract class ScheduledJobsContract {
   }
 
   @Test
-  void retryRightAfterTheFailureTakesTheWholeChainOfSuccessors() throws Exception {
-    List<JobId> chain = new ArrayList<>();
-    chain.add(requester.submit(JobOptions.builder().maxAttempts(1)));
-    while (chain.size() < 6) {
+  void retryMakesNoSuccessorAndAChainIsRetriedJobByJob() throws Exception {
+    List<JobId> chain = new ArrayList<>(List.of(requester.submit(at(HOUR))));
+    while (chain.size() < 3) {
       chain.add(requester.submit(after(chain.getLast())));
     }
-    // This one waits for an hour whatever becomes of the chain, so the retry must not wait for it.
-    JobId summary = requester.submit(at(HOUR).afterAny(chain));
-    requester.fail(chain.getFirst(), 1);
-    awaitEnd(chain.getFirst(), JobStatus.FAILED);
+    cancel(chain.getFirst());
+    awaitEnd(chain.getLast(), JobStatus.CANCELLED);
 
-    var _ = retry(chain.getFirst());
+    for (JobId job : chain) {
+      assertThat(requester.store.retriedBy(job)).isEmpty();
+      var _ = retry(job);
+    }
 
-    assertThat(chain).allMatch(job -> requester.store.retriedBy(job).isPresent());
-    chain.forEach(job -> requester.succeed(requester.store.retriedBy(job).orElseThrow()));
-    assertThat(requester.store.retriedBy(summary)).isEmpty();
+    assertWaits(latestRetry(chain.getLast()), Reason.PREDECESSOR);
+    clock.jump(HOUR);
+    chain.forEach(job -> requester.succeed(latestRetry(job)));
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {0, 2})
-  void successorOfTwoJobsIsRetriedWhenOneOfThemNeedsASecondRetry(int stepsBetween)
-      throws Exception {
-    JobId flaky = requester.submit(JobOptions.builder().maxAttempts(1));
+  @Test
+  void retryWaitsOnlyForThosePredecessorsWhoseLatestRetryIsUnfinished() throws Exception {
+    JobId flaky = requester.submit(JobOptions.builder());
     JobId other = requester.submit(JobOptions.builder().maxAttempts(1));
-    List<JobId> chain = new ArrayList<>(List.of(flaky));
-    while (chain.size() <= stepsBetween) {
-      chain.add(requester.submit(after(chain.getLast())));
-    }
-    chain.add(requester.submit(after(chain.getLast(), other)));
-    chain.add(requester.submit(after(chain.getLast())));
-    for (JobId job : List.of(flaky, other)) {
-      requester.fail(job, 1);
-      awaitEnd(job, JobStatus.FAILED);
-    }
-    JobId second = retry(flaky);
-    requester.fail(second, 1);
-    awaitEnd(second, JobStatus.FAILED);
-    awaitEnd(
-        latestRetry(chain.get(stepsBetween)),
-        stepsBetween == 0 ? JobStatus.FAILED : JobStatus.CANCELLED);
+    JobId successor = requester.submit(after(flaky, other));
+    requester.fail(other, 1);
+    awaitEnd(successor, JobStatus.CANCELLED);
     requester.succeed(retry(other));
+    cancel(flaky);
+    JobId second = retry(flaky);
+    cancel(second);
+    JobId third = retry(second);
 
-    var _ = retry(second);
+    JobId retry = retry(successor);
 
-    assertThat(chain).noneMatch(job -> job(latestRetry(job)).status().isFinal());
-    chain.forEach(job -> requester.succeed(latestRetry(job)));
+    assertThat(job(retry).spec().options().after()).containsExactly(third);
+    requester.succeed(third);
+    requester.succeed(retry);
   }
 
   private JobId latestRetry(JobId job) {
@@ -975,10 +963,10 @@ abstract class ScheduledJobsContract {
     assertCancelledUnrun(ship, charge.toString());
     assertThatExceptionOfType(Retries.NotRetriedException.class)
         .isThrownBy(() -> retry(ship))
-        .withMessageContaining(charge.toString());
+        .withMessageContaining(charge + ", which is dead");
 
     JobId secondCharge = retry(charge);
-    JobId secondShip = requester.store.retriedBy(ship).orElseThrow();
+    JobId secondShip = retry(ship);
     requester.fail(secondCharge, 1);
     assertCancelledUnrun(secondShip, secondCharge.toString());
     assertThat(retry(ship)).isEqualTo(secondShip);
@@ -1055,9 +1043,7 @@ abstract class ScheduledJobsContract {
   }
 
   private JobId retry(JobId dead) throws Retries.NotRetriedException {
-    var _ =
-        new Retries(requester.store, requester.peer)
-            .retry(job(dead), JobOptions.DEFAULTS, requester.peer::submit);
+    var _ = new Retries(requester.store, requester.peer).retry(job(dead), JobOptions.DEFAULTS);
     return requester.store.retriedBy(dead).orElseThrow();
   }
 

@@ -49,8 +49,8 @@ final class FileModel {
       return endedAt != null;
     }
 
-    boolean isNeeded() {
-      return !isOver() || (retry != null && !retry.isOver());
+    Node latest() {
+      return retry == null ? this : retry.latest();
     }
 
     @Override
@@ -99,9 +99,12 @@ final class FileModel {
     }
   }
 
-  void delete(Node root) {
-    jobs.removeIf(it -> it.root == root);
-    uses.removeIf(it -> it.job.root == root);
+  /** Deletes the series that ends with the given job, and returns its members. */
+  List<Node> delete(Node latest) {
+    List<Node> series = jobs.stream().filter(it -> it.latest() == latest).toList();
+    jobs.removeIf(it -> series.contains(it.root));
+    uses.removeIf(it -> series.contains(it.job.root));
+    return series;
   }
 
   /** Drops the uploads and the files of children that have served their purpose. */
@@ -116,15 +119,15 @@ final class FileModel {
   }
 
   FileState state(Use use) {
-    Node root = use.job.root;
-    boolean isOwnPayload = use.job == root && use.role == Role.PAYLOAD;
-    if (root.isNeeded()) {
+    Node latest = use.job.root.latest();
+    boolean isOwnPayload = use.job == use.job.root && use.role == Role.PAYLOAD;
+    if (!latest.isOver()) {
       return FileState.NEEDED;
-    } else if (isOwnPayload && root.hasSucceeded) {
+    } else if (isOwnPayload && latest.hasSucceeded) {
       return FileState.SPENT_PAYLOAD;
-    } else if (root.isReleased) {
+    } else if (latest.isReleased) {
       return FileState.RELEASED;
-    } else if (isRecent(root.endedAt)) {
+    } else if (isRecent(latest.endedAt) && (use.role == Role.RESULT || !latest.hasSucceeded)) {
       return FileState.FRESH;
     }
     return isOwnPayload ? FileState.DEAD_PAYLOAD : FileState.RESULT;

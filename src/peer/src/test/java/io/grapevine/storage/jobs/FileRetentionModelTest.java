@@ -146,7 +146,8 @@ class FileRetentionModelTest {
         case 1, 2, 3, 4 -> send(false);
         case 5 -> retryAny();
         case 6 -> anyJob(it -> it.root == it && it.isOver()).ifPresent(this::release);
-        case 7 -> anyJob(it -> it.root == it && !it.isNeeded()).ifPresent(this::delete);
+        case 7 ->
+            anyJob(it -> it.root == it && it.isOver() && it.retry == null).ifPresent(this::delete);
         case 8, 9 -> now = now.plus(Duration.ofMinutes(random.nextInt(10, 70)));
         case 10 -> {
           capacity = any(List.of(8, 8, 12, PLENTY, PLENTY));
@@ -184,7 +185,10 @@ class FileRetentionModelTest {
             .as("job %s is %s", job, status)
             .isTrue();
       }
-      model.jobs.stream().filter(it -> it.root == it).toList().forEach(this::delete);
+      model.jobs.stream()
+          .filter(it -> it.root == it && it.retry == null)
+          .toList()
+          .forEach(this::delete);
       now = now.plus(Duration.ofHours(1));
       pass(false);
       assertThat(onDisk()).isEmpty();
@@ -256,9 +260,9 @@ class FileRetentionModelTest {
     }
 
     private void delete(Node job) {
-      assertThat(store.delete(List.of(job.spec.id()))).hasSize(1);
-      advanceParent(job);
-      model.delete(job);
+      List<Node> series = model.delete(job);
+      assertThat(store.delete(List.of(job.spec.id()))).hasSameSizeAs(series);
+      series.forEach(this::advanceParent);
     }
 
     // Workers

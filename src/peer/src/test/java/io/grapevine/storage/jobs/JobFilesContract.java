@@ -382,7 +382,6 @@ abstract class JobFilesContract {
     }
     peer.coordination.cancelAll(List.of(store.find(cancelled).orElseThrow().spec()), "enough");
     assertThat(ended(cancelled).status()).isEqualTo(JobStatus.CANCELLED);
-    delete(tree);
     store.backend.queues().setPaused(TYPE, false);
 
     assertCompletesFailedTree(retry(cancelled));
@@ -580,11 +579,11 @@ abstract class JobFilesContract {
   }
 
   JobId submit(String client, Content payload, JobOptionsBuilder options) {
-    return submit(new JobRequest(TYPE, payload, options.build(), client, null));
+    return accepted(
+        peer.coordination.submit(new JobRequest(TYPE, payload, options.build(), client, null)));
   }
 
-  private JobId submit(JobRequest request) {
-    Submission answer = peer.coordination.submit(request);
+  private static JobId accepted(Submission answer) {
     assertThat(answer).isInstanceOf(Submission.Accepted.class);
     return ((Submission.Accepted) answer).job().id();
   }
@@ -596,8 +595,9 @@ abstract class JobFilesContract {
   }
 
   JobId retry(JobId dead) throws Retries.NotRetriedException {
-    return new Retries(store, peer.coordination)
-        .retry(store.find(dead).orElseThrow(), JobOptions.DEFAULTS, this::submit);
+    return accepted(
+        new Retries(store, peer.coordination)
+            .retry(store.find(dead).orElseThrow(), JobOptions.DEFAULTS));
   }
 
   void delete(JobId job) {

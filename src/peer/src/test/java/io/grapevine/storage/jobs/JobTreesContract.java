@@ -554,7 +554,7 @@ abstract class JobTreesContract {
   }
 
   @Test
-  void retryRunsOnlyWhatHasFailedWithItsNewOptionsAndMendsTheSuccessors() throws Exception {
+  void retryRunsOnlyWhatHasFailedWithItsNewOptionsAndNoSuccessor() throws Exception {
     tend();
     failing.add("2");
     JobId parent = split(echoes(1) + nested(echoes(2)) + LAST);
@@ -565,8 +565,8 @@ abstract class JobTreesContract {
     JobId retry = mend(parent, JobOptions.builder().maxAttempts(9).build());
 
     assertResult(retry, "[1,[1,2]]");
-    assertResult(store.retriedBy(last).orElseThrow(), "9");
-    assertThat(runs).containsExactly("2", "[1,[1,2]]", "8", "9");
+    assertThat(store.retriedBy(next)).isEmpty();
+    assertThat(runs).containsExactly("2", "[1,[1,2]]");
     assertThat(children(children(retry).get(1).id()).getLast().spec().maxAttempts()).isEqualTo(9);
     assertThat(job(parent).status()).isEqualTo(JobStatus.FAILED);
   }
@@ -608,8 +608,6 @@ abstract class JobTreesContract {
     tend();
     ended(retry);
     assertThat(rows("jobs")).isEqualTo(5);
-    assertThat(peer.coordination.delete(List.of(parent))).containsExactly(parent);
-    await(() -> rows("fan_outs") == 1);
 
     assertResult(retryCancelled(retry), "[1,2,3]");
     assertThat(runs).containsExactly("2");
@@ -639,7 +637,7 @@ abstract class JobTreesContract {
   }
 
   @Test
-  void retryAlsoMendsASuccessorThatIsABatch() throws Exception {
+  void retryOfABatchThatNeverBeganFollowsTheRetryOfItsPredecessor() throws Exception {
     tend();
     failing.add("2");
     JobId first = submit(request(ECHO, "2", JobOptions.builder()));
@@ -648,11 +646,11 @@ abstract class JobTreesContract {
 
     mend(first, JobOptions.DEFAULTS);
 
-    assertResult(store.retriedBy(batch).orElseThrow(), "[7]");
+    assertResult(retryCancelled(batch), "[7]");
   }
 
   @Test
-  void adoptedChildrenOutliveTheirFirstParentAndGoWithTheRetry() throws Exception {
+  void seriesIsDeletedWithAllItsChildrenOnlyByItsLatestJob() throws Exception {
     tend();
     failing.add("2");
     JobId batch = batch("1\n2\n", JobOptions.builder());
@@ -660,12 +658,10 @@ abstract class JobTreesContract {
     assertResult(retry, "[1,2]");
     assertThat(runs).containsExactly("2");
 
-    assertThat(peer.coordination.delete(List.of(batch, children(retry).getFirst().id())))
-        .containsExactly(batch);
-    await(() -> rows("fan_outs") == 1);
-    assertThat(children(retry)).hasSize(2);
+    assertThat(peer.coordination.delete(List.of(batch, children(retry).getFirst().id()))).isEmpty();
+    assertThat(List.of(batch, retry)).allMatch(parent -> children(parent).size() == 2);
 
-    assertThat(peer.coordination.delete(List.of(retry))).containsExactly(retry);
+    assertThat(peer.coordination.delete(List.of(retry))).containsExactlyInAnyOrder(batch, retry);
     awaitEmptyStore();
   }
 
@@ -818,13 +814,17 @@ abstract class JobTreesContract {
     assertThat(ended(dead).status()).isEqualTo(JobStatus.FAILED);
     failing.clear();
     runs.clear();
-    return new Retries(store, peer.coordination).retry(job(dead), changes, this::submit);
+    return retry(dead, changes);
+  }
+
+  private JobId retry(JobId dead, JobOptions changes) throws Retries.NotRetriedException {
+    ended(dead);
+    return accepted(new Retries(store, peer.coordination).retry(job(dead), changes));
   }
 
   private JobId retryCancelled(JobId cancelled) throws Retries.NotRetriedException {
     assertThat(ended(cancelled).status()).isEqualTo(JobStatus.CANCELLED);
-    return new Retries(store, peer.coordination)
-        .retry(job(cancelled), JobOptions.DEFAULTS, this::submit);
+    return retry(cancelled, JobOptions.DEFAULTS);
   }
 
   static String echoes(int count) {
@@ -866,7 +866,10 @@ abstract class JobTreesContract {
   }
 
   private JobId submit(JobRequest request) {
-    Submission answer = peer.coordination.submit(request);
+    return accepted(peer.coordination.submit(request));
+  }
+
+  private static JobId accepted(Submission answer) {
     assertThat(answer).isInstanceOf(Submission.Accepted.class);
     return ((Submission.Accepted) answer).job().id();
   }

@@ -13,8 +13,10 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.storage.jobs.ParentState.Phase;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -36,26 +38,28 @@ class ParentStateTest {
   }
 
   @Test
-  void retryThatCannotCheckItsListCanStillBeCancelled() {
+  void parentThatHasNotCheckedItsListEndsAtOnceWhenItIsCancelled() {
     ParentState state = ParentState.of("{}");
 
-    state.askedToStop(CANCELLATION, true, true);
+    state.askedToStop(CANCELLATION);
 
     assertThat(state.phase()).isEqualTo(Phase.ENDING);
     assertThat(state.keepsList()).isFalse();
+    assertThat(state.isListFaulty()).isFalse();
   }
 
   @Test
   void damageReplacesACancellationAndDropsTheList() {
     ParentState state = ParentState.of("{}");
     state.checked(new ListSummary(2, false, 2));
-    state.askedToStop(CANCELLATION, true, false);
+    state.askedToStop(CANCELLATION);
 
     state.aborted(DAMAGE);
-    state.askedToStop(CANCELLATION, true, false);
+    state.askedToStop(CANCELLATION);
 
     assertThat(state.phase()).isEqualTo(Phase.ENDING);
     assertThat(state.stop()).isEqualTo(DAMAGE);
+    assertThat(state.isListFaulty()).isTrue();
     assertThat(state.keepsList()).isFalse();
   }
 
@@ -76,9 +80,8 @@ class ParentStateTest {
     private final ListSummary summary;
     private final Set<Integer> succeededPlaces = new HashSet<>();
     private final List<Runnable> writes = new ArrayList<>();
-    private List<Child> earlier = List.of();
+    private final Map<Integer, Child> newestByPlace = new HashMap<>();
     private List<Child> children = new ArrayList<>();
-    private boolean isRetry;
     private int jobs;
 
     Lineage(Random random) {
@@ -103,8 +106,8 @@ class ParentStateTest {
           assertThat(children)
               .anyMatch(child -> child.status == FAILED && child.id.equals(end.firstFailed()));
         }
-        isRetry = end.keepsList();
-        earlier = isRetry ? children : List.of();
+        assertThat(end.isListFaulty()).isFalse();
+        children.forEach(child -> newestByPlace.put(children.indexOf(child), child));
         children = new ArrayList<>();
       }
     }
@@ -123,7 +126,7 @@ class ParentStateTest {
           continue;
         }
         if (tick >= cancelledAt) {
-          state.askedToStop(CANCELLATION, isRetry, false);
+          state.askedToStop(CANCELLATION);
         }
         count(state);
         boolean ends = step(state, tick >= cancelledAt);
@@ -172,13 +175,9 @@ class ParentStateTest {
         case EXPANDING -> {
           assertThat(isCancelled).as("makes a child although it is cancelled").isFalse();
           assertThat(state.offset()).isEqualTo(children.size());
-          if (!adopt(state)) {
-            assertThat(succeededPlaces).doesNotContain(state.made());
-            var _ = make();
-          }
+          var _ = adoptOrMake(state.made());
           state.expanded(1, state.offset() + 1);
         }
-        case INHERITING -> state.inherited(adopt(state) ? 1 : 0);
         case CANCELLING -> {
           Child next = children.get(state.cancelledUpTo());
           writes.add(() -> next.isCancelled = true);
@@ -192,7 +191,7 @@ class ParentStateTest {
           if (!summary.hasLastStep()) {
             return true;
           }
-          state.lastStepMade(make());
+          state.lastStepMade(adoptOrMake(state.made()));
         }
         case ENDING -> {
           return true;
@@ -201,14 +200,15 @@ class ParentStateTest {
       return false;
     }
 
-    private boolean adopt(ParentState state) {
-      if (state.made() >= earlier.size() || !state.adopts(earlier.get(state.made()).status)) {
-        return false;
+    private JobId adoptOrMake(int place) {
+      Child child = newestByPlace.get(place);
+      if (child == null || child.status != SUCCEEDED) {
+        assertThat(succeededPlaces).doesNotContain(place);
+        return make();
       }
-      Child child = earlier.get(state.made());
       writes.add(() -> child.isCounted = false);
       writes.add(() -> children.add(child));
-      return true;
+      return child.id;
     }
 
     private JobId make() {

@@ -23,7 +23,10 @@ import org.springframework.jdbc.core.RowMapper;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.test.util.ReflectionTestUtils;
 
-/** A list of jobs that the web UI polls, with the statement that the store makes for it. */
+/**
+ * A list of jobs that the web UI polls or a retry pages through, with the statement that the store
+ * makes for it.
+ */
 record PolledList(String name, String sql, List<Object> values) {
   /** The job whose children and successors are listed. */
   private static final JobId JOB = new JobId(new UUID(1, 0));
@@ -43,6 +46,7 @@ record PolledList(String name, String sql, List<Object> values) {
     lists.put("waiting", page().statuses(Set.of(JobStatus.QUEUED, JobStatus.DIALING)));
     lists.put("scheduled", page().statuses(Set.of(JobStatus.SCHEDULED)));
     lists.put("dead", page().statuses(DEAD).isRetried(false));
+    lists.put("retriable", page().statuses(DEAD).scope(new JobQuery.Scope.Retriable(JOB, false)));
     lists.put("retrying", page().isRetrying(true));
     lists.put("of_worker", page().worker(StoredJobs.SELF));
     lists.put("running_on_worker", page().worker(StoredJobs.SELF).statuses(RUNNING));

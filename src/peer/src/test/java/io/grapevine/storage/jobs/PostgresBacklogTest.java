@@ -135,6 +135,14 @@ class PostgresBacklogTest {
     MANY_PARENTS(
         "waits_for='CHILDREN', status='RUNNING'",
         "INSERT INTO fan_outs SELECT id, id, 1, 'me', 0, wake_at FROM jobs"),
+    MANY_SERIES(
+        "waits_for=NULL, status='CANCELLED', outcome='CANCELLED', finished_at=n,"
+            + " series=id(n-(n-1)%4), kept_as=CASE WHEN n%4=0 THEN 'FAILED' ELSE 'RETRIED' END,"
+            + " retried_by=CASE WHEN n%4>0 THEN id(n+1) END",
+        """
+        INSERT INTO fan_outs (job, root, depth, requester, origin, generation, unusable)
+        SELECT id, id, 1, 'me', series, (due_at - 1) % 4, 1 FROM jobs WHERE series IS NOT NULL
+        """),
     ONE_DUE_TIME("waits_for='TIME', due_at=1, wake_at=1"),
     ALL_EXPIRED("due_at=1, wake_at=1", "INSERT INTO queues VALUES ('echo', 0, 1)"),
     ALL_CANCELLED("cancellation='not needed'"),
@@ -176,6 +184,7 @@ class PostgresBacklogTest {
         List.of(
             "jobs.sql",
             "trees.sql",
+            "series.sql",
             "/io/grapevine/storage/files/files.sql",
             "/io/grapevine/storage/sql/blobs.sql")) {
       Statements all = TestSql.statements(file, Dialect.POSTGRESQL);

@@ -129,8 +129,12 @@ class QueryPlansTest {
           .contains(
               "SEARCH jobs USING COVERING INDEX jobs_finished (outcome=? AND client=? AND"
                   + " finished_at>?)");
-      // This one continues where the previous portion has ended.
+      // This one continues where the previous portion has ended, and sorts only its sums.
+      statements.remove(tables.sql("count_finished").text());
       assertThat(plan(database, tables.sql("count_finished").text()))
+          .noneMatch(SCAN.asPredicate())
+          .containsOnlyOnce("USE TEMP B-TREE FOR ORDER BY")
+          .endsWith("USE TEMP B-TREE FOR ORDER BY")
           .contains(
               "SEARCH jobs USING COVERING INDEX jobs_finished"
                   + " ((outcome,client,finished_at)>(?,?,?))");
@@ -140,6 +144,21 @@ class QueryPlansTest {
       // This one reads the first entries of an index that has only successes with large payloads.
       assertThat(plan(database, tables.sql("next_payloads").text()))
           .containsExactly("SEARCH jobs USING INDEX jobs_with_payload (outcome=?)");
+      // This one sorts only the first entries of two ranges.
+      statements.remove(tables.sql("oldest_finished").text());
+      assertThat(plan(database, tables.sql("oldest_finished").text()))
+          .noneMatch(SCAN.asPredicate())
+          .anyMatch(
+              step -> step.contains("jobs_finished (outcome=? AND client=? AND finished_at>?"))
+          .anyMatch(
+              step ->
+                  step.contains(
+                      "jobs_cancelled_retries (kept_as=? AND client=? AND finished_at>?"));
+      // This one sorts only the jobs of one series.
+      statements.remove(tables.sql("finish_retry").text());
+      assertThat(plan(database, tables.sql("finish_retry").text()))
+          .noneMatch(SCAN.asPredicate())
+          .anyMatch(step -> step.contains("jobs_by_series (series=?"));
       // These read no table, and sort only the new keys.
       statements.removeAll(
           List.of(tables.sql("insert_key").text(), tables.sql("take_keys").text()));
@@ -160,6 +179,7 @@ class QueryPlansTest {
       strings = {
         "/io/grapevine/storage/files/files.sql",
         "trees.sql",
+        "series.sql",
         "order.sql",
         "queues.sql",
         "schedules.sql",
@@ -169,7 +189,7 @@ class QueryPlansTest {
     Statements all = TestSql.statements(file, Dialect.SQLITE);
     // These have few rows, or are read from their beginning up to a limit.
     String small =
-        "given|json_each|CONSTANT|next|head|upward|uncounted|timed|ended|cancelled|found|queues|schedules|file_accounts|changed_jobs|changed_files|jobs"
+        "given|json_each|CONSTANT|next|head|upward|afresh|below|uncounted|timed|ended|cancelled|found|queues|schedules|file_accounts|changed_jobs|changed_files|jobs"
             + " USING INDEX jobs_cancelled_parents";
     Pattern scan = Pattern.compile("^SCAN (?!(" + small + ")\\b)|AUTOMATIC");
     try (Database database = Database.open(DatabaseConfig.of(Database.MEMORY))) {
@@ -297,7 +317,7 @@ class QueryPlansTest {
           .filter(
               name ->
                   !name.matches(
-                      "version|readable|not_needed_by_retry|is_mine|uncounted_parents|select_ended|uses|histories|in_an_hour|usable|lock_present|unused|order_columns|is_released|parent_is_out_of_space"))
+                      "version|readable|has_no_pending_callback|is_no_source|is_finished_series|is_old|series_of|with_same_list|is_mine|uncounted_parents|select_ended|uses|histories|in_an_hour|usable|lock_present|unused|order_columns|is_released|parent_is_out_of_space"))
           .toList();
     }
   }

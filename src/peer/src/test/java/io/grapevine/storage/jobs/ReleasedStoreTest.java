@@ -169,10 +169,14 @@ class ReleasedStoreTest {
         cancel.executeUpdate();
       }
     }
-    try (Database database = Database.open(DatabaseConfig.of(url));
-        SqlJobStore store = open(database)) {
-      assertThat(store.isCancelledByPredecessor(JobSamples.job(5))).isFalse();
-      assertThat(store.isCancelledByPredecessor(JobSamples.job(6))).isTrue();
+    try (Database database = Database.open(DatabaseConfig.of(url))) {
+      assertThat(
+              TestSql.reads(database)
+                  .sql("SELECT id FROM jobs WHERE cancelled_by_predecessor = 1")
+                  .query(JobTables::id)
+                  .list())
+          .contains(JobSamples.job(6))
+          .doesNotContain(JobSamples.job(5));
     }
   }
 

@@ -122,8 +122,13 @@ abstract class RetentionTest {
     finish(1, 1);
     addKeys();
 
-    assertThat(database.writer().call(rows -> tables().keepKeys(rows, List.of(job(1)))).join())
-        .isTrue();
+    assertThat(
+            database
+                .writer()
+                .call(rows -> tables().deleteSeries(rows, List.of(job(1))))
+                .join()
+                .left())
+        .containsExactly(job(1));
     assertThat(count("job_keys WHERE outcome = 'REFUSED'")).isEqualTo(1_000);
 
     assertThat(apply(KEEP_NONE, after(Duration.ofMinutes(30)))).containsExactly(job(1));

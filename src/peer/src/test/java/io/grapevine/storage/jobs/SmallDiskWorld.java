@@ -202,8 +202,7 @@ final class SmallDiskWorld implements AutoCloseable {
 
   JobId retry(JobId dead) throws Retries.NotRetriedException {
     Submission answer =
-        new Retries(store, requester.coordination)
-            .retry(job(dead), JobOptions.DEFAULTS, requester.coordination::submit);
+        new Retries(store, requester.coordination).retry(job(dead), JobOptions.DEFAULTS);
     return ((Submission.Accepted) answer).job().id();
   }
 

@@ -2,9 +2,9 @@ package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.directory.PeerNames;
+import io.grapevine.coordination.store.Deletions;
 import io.grapevine.coordination.store.JobPage;
 import io.grapevine.coordination.store.JobQuery;
 import io.grapevine.coordination.store.JobQuery.Scope;
@@ -28,7 +28,9 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -55,11 +57,8 @@ import org.springframework.web.bind.annotation.RestController;
 @RestController
 @RequestMapping(path = JobController.PATH, produces = MediaType.APPLICATION_JSON_VALUE)
 final class JobActionController {
-  /**
-   * The statuses that a bulk retry matches by default. Cancelling is deliberate, so {@code
-   * CANCELLED} must be requested explicitly.
-   */
-  private static final List<String> DEFAULT_STATUSES = List.of("FAILED", "EXPIRED", "REFUSED");
+  private static final List<String> DEAD =
+      Stream.of(JobStatus.values()).filter(JobStatus::isDead).map(Enum::name).toList();
 
   private static final List<String> UNFINISHED =
       Stream.of(JobStatus.values()).filter(status -> !status.isFinal()).map(Enum::name).toList();
@@ -89,7 +88,6 @@ final class JobActionController {
   private final CoordinationService service;
   private final JobReader store;
   private final PeerNames names;
-  private final Submissions submissions;
   private final SubmissionReader reader;
   private final JobViews views;
 
@@ -112,8 +110,7 @@ final class JobActionController {
 
   /**
    * The position at which a bulk retry continues. The first call fixes the upper bound. Otherwise
-   * the operation would reach the retries that it has created, and never finish if they keep
-   * failing.
+   * the operation would never finish while new jobs keep failing.
    *
    * @param untilMillis the timestamp in the id of the newest job at the time of the first call
    */
@@ -133,12 +130,10 @@ final class JobActionController {
       CoordinationService service,
       JobReader store,
       PeerNames names,
-      Submissions submissions,
       JobViews views) {
     this.service = service;
     this.store = store;
     this.names = names;
-    this.submissions = submissions;
     this.reader = reader;
     this.views = views;
   }
@@ -153,8 +148,10 @@ final class JobActionController {
   }
 
   /**
-   * Retries the jobs that match a filter, the oldest first, so that they keep their order. Jobs
+   * Retries the jobs that match a filter, in the order in which they were first submitted. Jobs
    * that were already retried do not match, so repeating the call continues with the next ones.
+   * Cancelling is deliberate, so without a status the filter takes only those cancelled jobs whose
+   * predecessor did not succeed.
    */
   @PostMapping("/retry")
   @Requires(AccessLevel.SUBMIT)
@@ -171,18 +168,16 @@ final class JobActionController {
       throw Parameters.invalidParameter(
           "retried", "must be false, since a job can be retried only once");
     }
-    JobFilter notRetried =
-        new JobFilter(false, filter.type(), filter.worker(), filter.retrying(), filter.after());
     RetryCursor from = cursor == null ? firstCursor() : cursor;
     JobId end = JobId.at(from.untilMillis() + 1, 0, 0);
     JobPage page =
         select(
-            notRetried,
+            filter,
             range,
-            new Scope.OldestFirst(from.after()),
+            new Scope.Retriable(from.after(), parameters.containsKey("status")),
             end,
             parameters,
-            DEFAULT_STATUSES,
+            DEAD,
             JobStatus::isDead,
             caller);
     List<JobView> retries = new ArrayList<>();
@@ -237,7 +232,7 @@ final class JobActionController {
   @ResponseStatus(HttpStatus.ACCEPTED)
   JobView runNow(@PathVariable JobId id) {
     Job job = find(id);
-    if (job.status().isFinal() || job.openAttempt().isPresent()) {
+    if (!job.isWaiting()) {
       throw ProblemException.of(
           ProblemType.WRONG_STATE,
           "The job is %s. Only a waiting job can be run early.".formatted(job.status()));
@@ -250,9 +245,9 @@ final class JobActionController {
   @Requires(AccessLevel.SUBMIT)
   @ResponseStatus(HttpStatus.NO_CONTENT)
   void delete(@PathVariable JobId id) {
-    Job job = find(id);
-    if (service.delete(List.of(id)).isEmpty()) {
-      throw ProblemException.of(ProblemType.WRONG_STATE, CoordinationService.whyNotDeleted(job));
+    Optional<String> refusal = new Deletions(store, service).delete(find(id));
+    if (refusal.isPresent()) {
+      throw ProblemException.of(ProblemType.WRONG_STATE, refusal.get());
     }
   }
 
@@ -296,14 +291,15 @@ final class JobActionController {
             FINISHED,
             JobStatus::isFinal,
             caller);
-    Set<JobId> deleted = service.delete(page.jobs().stream().map(Job::id).toList());
+    Map<JobId, String> refusals = new Deletions(store, service).deleteSelected(page.jobs());
     List<JobView> items = new ArrayList<>();
     List<Skipped> skipped = new ArrayList<>();
     for (Job job : page.jobs().reversed()) {
-      if (deleted.contains(job.id())) {
+      String refusal = refusals.get(job.id());
+      if (refusal == null) {
         items.add(views.accepted(job));
       } else {
-        skipped.add(new Skipped(job.id().toString(), CoordinationService.whyNotDeleted(job)));
+        skipped.add(new Skipped(job.id().toString(), refusal));
       }
     }
     return new Changes(items, skipped, Objects.toString(page.next(), null));
@@ -389,25 +385,10 @@ final class JobActionController {
 
   private Job retry(Job dead, JobOptions changes) {
     try {
-      return new Retries(store, service)
-          .retry(dead, changes, request -> accept(request, dead.id()));
+      return Submissions.accepted(
+          new Retries(store, service).retry(dead, changes), dead.spec().payload());
     } catch (Retries.NotRetriedException refused) {
       throw ProblemException.of(ProblemType.NOT_RETRIED, String.valueOf(refused.getMessage()));
-    }
-  }
-
-  /** Submits the retry of the dead job, or of one of its successors. */
-  private Job accept(JobRequest retry, JobId dead) {
-    try {
-      return submissions.accept(retry);
-    } catch (ProblemException refused) {
-      // The dead job has its retry now, so a filter no longer selects it.
-      throw dead.equals(retry.options().retryOf())
-          ? refused
-          : refused.withDetail(
-              "The job was retried, but its successor %s was not. %s To retry the remaining successors, call POST %s/%s/retry."
-                  .formatted(
-                      retry.options().retryOf(), refused.detail(), JobController.PATH, dead));
     }
   }
 }

@@ -53,7 +53,7 @@ final class Submissions {
   ResponseEntity<SubmissionView<JobView>> submit(JobRequest request, @Nullable String prefer) {
     Optional<Duration> wait = WaitPreference.parse(prefer, maxWait);
     Submission answer = service.submit(request);
-    Job accepted = accepted(answer, request);
+    Job accepted = accepted(answer, request.payload());
     boolean isComplete;
     JobView view;
     try {
@@ -75,15 +75,6 @@ final class Submissions {
   }
 
   /**
-   * Submits a job.
-   *
-   * @throws ProblemException if it is not accepted
-   */
-  Job accept(JobRequest request) {
-    return accepted(service.submit(request), request);
-  }
-
-  /**
    * Submits the jobs atomically: either all are accepted, or none.
    *
    * @throws ProblemException if they are not accepted
@@ -96,11 +87,16 @@ final class Submissions {
     };
   }
 
-  private static Job accepted(Submission answer, JobRequest request) {
+  /**
+   * Returns the job of an answer.
+   *
+   * @throws ProblemException if the answer is a refusal
+   */
+  static Job accepted(Submission answer, Content payload) {
     return switch (answer) {
       case Submission.Accepted(Job job) -> job;
       case Submission.Repeated(Job job) -> job;
-      default -> throw refusal(answer, request.payload(), "");
+      default -> throw refusal(answer, payload, "");
     };
   }
 

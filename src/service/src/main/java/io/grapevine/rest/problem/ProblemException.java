@@ -88,11 +88,6 @@ public final class ProblemException extends RuntimeException {
     return this;
   }
 
-  /** Returns a problem with the same type, errors and retry delay, and another detail message. */
-  public ProblemException withDetail(String other) {
-    return new ProblemException(type, other, errors, retryAfter);
-  }
-
   @Nullable String location() {
     return location;
   }
