@@ -197,6 +197,30 @@ class PageIT extends PageFixture {
   }
 
   @Test
+  void retryPointsToTheSuccessorsThatItLeavesCancelled() {
+    browser.open(page("laptop"));
+    String first = callApi("POST", "jobs", "{type: 'echo', payload: 1, delay: '2h'}");
+    String successor =
+        callApi(
+            "POST",
+            "jobs",
+            "{type: 'echo', payload: 2, after: ['%s'], labels: {name: 'shipment'}}"
+                .formatted(first));
+    callApi("POST", "jobs/" + first + "/cancel", "undefined");
+    browser.open(page("laptop") + "#/jobs/" + successor);
+    browser.see("Cancelled after");
+    String retry = callApi("POST", "jobs/" + first + "/retry", "undefined");
+
+    browser.open(page("laptop") + "#/jobs/" + retry);
+    browser.see("A retry does not repeat the jobs that were cancelled");
+    browser.click("Select and retry them");
+
+    browser.see("shipment");
+    assertThat(browser.address()).contains("after=" + first);
+    callApi("POST", "jobs/" + retry + "/cancel", "undefined");
+  }
+
+  @Test
   void jobInABackoffIsListedAsRetryingAndCanRunNow() {
     browser.open(page("laptop"));
     String job = "{type: 'echo', payload: {failFirst: 1}, backoff: {initial: '1h'}}";

@@ -24,6 +24,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -391,6 +392,40 @@ class ClientCommandsTest {
 
     assertThat(run(command)).isZero();
     assertThat(calls).endsWith(lastCall.replace("NEW", retry).replace("ID", JOB));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"retry, false", "delete, true", "jobs, true"})
+  void deadNamesStatusesExceptInARetryWhichAlsoTakesSuccessors(
+      String command, boolean namesStatuses) {
+    answer(200, Map.of("items", List.of(Map.of("id", JOB))));
+
+    assertThat(run(command + " --dead")).isZero();
+
+    assertThat(calls.getFirst()).contains("retried=false");
+    assertThat(calls.getFirst().contains("status=")).isEqualTo(namesStatuses);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0001, true", "0000, true", "0009, false"})
+  void retryPointsOutTheCancelledSuccessorsOfAnyJobOfItsSeries(String idEnd, boolean isNoted) {
+    String predecessor = JOB.replaceFirst("0001$", idEnd);
+    String first = JOB.replaceFirst("0001$", "0000");
+    answer(
+        "/",
+        200,
+        uri ->
+            Objects.toString(uri.getQuery()).endsWith("after=" + predecessor)
+                ? "{\"items\": [{}]}"
+                : "{}");
+    answer(
+        "/api/v1/jobs/" + JOB,
+        200,
+        uri -> Map.of("retryOf", uri.getPath().endsWith("/retry") ? JOB : first));
+
+    assertThat(run("retry ID")).isZero();
+
+    assertThat(user.err().contains("grapevine retry --dead")).isEqualTo(isNoted);
   }
 
   @Test

@@ -28,6 +28,7 @@ import java.net.UnknownHostException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -47,6 +48,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.test.util.ReflectionTestUtils;
 
 /** The sender with a real store and a real receiver. Its clock moves only when a test moves it. */
 @Tag("slow")
@@ -150,6 +152,24 @@ class CallbackSenderTest {
 
     assertThat(awaitStatus(1, status -> status.state() == State.GIVEN_UP).attempts()).isOne();
     await().atMost(PATIENCE).until(() -> sender.attemptsEndingAs(State.GIVEN_UP) == 1);
+  }
+
+  @Test
+  @ExtendWith(OutputCaptureExtension.class)
+  void callbackOfAJobThatIsDeletedMeanwhileIsDroppedWithoutALogLine(CapturedOutput log)
+      throws Exception {
+    receiver.answer(WebhookReceiver.HANG);
+    finish(1, receiver.url());
+    await().atMost(PATIENCE).until(() -> receiver.requests().size() == 1);
+
+    assertThat(store.delete(List.of(job(1)))).hasSize(1);
+    receiver.answerLatest(410);
+
+    var inFlight =
+        (Collection<?>) Objects.requireNonNull(ReflectionTestUtils.getField(sender, "inFlight"));
+    await().atMost(PATIENCE).until(inFlight::isEmpty);
+    assertThat(log.getAll()).doesNotContain(job(1).toString());
+    assertThat(sender.attemptsEndingAs(State.GIVEN_UP)).isZero();
   }
 
   @Test

@@ -900,6 +900,105 @@ UNION ALL VALUES ('', 'MACHINE:%1$s', 'one', 1, 1), ('', 'MACHINE:%1$s', 'other'
   }
 
   @Test
+  void retryByFilterGoesByTheFirstJobOfEachSeriesAcrossPages() {
+    String label = "'labels':{'test':'series'}";
+    String first = cancelled(unserved(label));
+    String successor = unserved(label + ",'after':['%s']".formatted(first));
+    String other = cancelled(unserved(label));
+    String latest = cancelled(retry(first));
+    awaitStatus(successor, "CANCELLED");
+    String path = "jobs/retry?label=test=series&status=CANCELLED&limit=1";
+
+    String cursor = "";
+    for (String expected : List.of(latest, successor, other)) {
+      JsonNode page = call(ADA, "POST", path + cursor, "", 202);
+      assertThat(values(page, "retryOf")).containsExactly(expected);
+      cursor = "&cursor=" + text(page, "/nextCursor");
+    }
+  }
+
+  @Test
+  void retryByFilterWithoutAStatusTakesCancelledSuccessorsButNoOtherCancelledJob() {
+    String label = "'labels':{'test':'successors'}";
+    String first = cancelled(unserved(label));
+    String second = unserved(label + ",'after':['%s']".formatted(first));
+    String third = unserved(label + ",'after':['%s']".formatted(second));
+    awaitStatus(third, "CANCELLED");
+    String path = "jobs/retry?label=test=successors";
+
+    JsonNode refused = call(ADA, "POST", path, "", 202);
+    assertThat(refused.path("items")).isEmpty();
+    assertThat(refused.path("skipped"))
+        .hasSize(2)
+        .allMatch(it -> text(it, "/detail").contains("dead"));
+
+    var _ = retry(first);
+    assertThat(values(call(ADA, "POST", path, "", 202), "retryOf")).containsExactly(second, third);
+  }
+
+  @Test
+  void deletionOfAnEarlierJobNamesTheLatestWhichTakesTheWholeSeries() {
+    String first = text(awaitStatus(echo(FAILS, "'labels':{'test':'whole'}"), "FAILED"), "/id");
+    String second = text(awaitStatus(retry(first), "FAILED"), "/id");
+    String latest = text(awaitStatus(retry(second), "FAILED"), "/id");
+
+    assertThat(text(call(ADA, "DELETE", "jobs/" + first, "", 409), "/detail")).contains(latest);
+    String path = "jobs/delete?label=test=whole";
+    assertThat(call(ADA, "POST", path + "&retried=true", "", 200).path("skipped")).hasSize(2);
+
+    assertThat(values(call(ADA, "POST", path, "", 200), "id"))
+        .containsExactly(first, second, latest);
+    assertThat(listed("label=test=whole")).isEmpty();
+  }
+
+  @Test
+  void runNowIsRefusedForARunningParent() {
+    String batch = batch("type=none");
+    awaitStatus(batch, "RUNNING");
+
+    call(ADA, "POST", "jobs/" + batch + "/run", "", 409);
+  }
+
+  @Test
+  void retryIsRefusedForAChildThatTheRetryOfItsParentHasRepeated() {
+    String batch = failedBatch();
+    awaitStatus(retry(batch), "FAILED");
+
+    call(
+        ADA,
+        "POST",
+        "jobs/" + listed("status=FAILED&parent=" + batch).getFirst() + "/retry",
+        "",
+        409);
+  }
+
+  @Test
+  void deletionOfAJobThatAnotherCallHasJustDeletedIsNotRefused() {
+    String id = text(awaitStatus(echo("1", "'labels':{}"), "SUCCEEDED"), "/id");
+    String delete = "DELETE FROM jobs WHERE id = unhex('%s')".formatted(id.replace("-", ""));
+    peer.getBean(Database.class)
+        .writer()
+        .call(rows -> rows.execute(TestSql.of(rows, delete)))
+        .join();
+
+    assertThat(send(ADA, "DELETE", "jobs/" + id, "").statusCode()).isIn(204, 404);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"after", "afterAny"})
+  void predecessorThatIsAChildIsRefused(String option) {
+    String child = listed("parent=" + failedBatch()).getFirst();
+    String job = "{'type':'echo','payload':1,'%s':['%s']}".formatted(option, child);
+
+    assertThat(text(call(ADA, "POST", "jobs", job, 400), "/errors/0/pointer"))
+        .isEqualTo("/" + option);
+  }
+
+  private static String retry(String id) {
+    return text(call(ADA, "POST", "jobs/" + id + "/retry", "", 202), "/id");
+  }
+
+  @Test
   void jobWithAYearLeftReachesItsWorker() {
     awaitStatus(echo("1", "'timeout':'365d'"), "SUCCEEDED");
   }

@@ -25,6 +25,7 @@ import io.grapevine.job.selection.Requirements;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.Set;
@@ -249,6 +250,34 @@ class PeerJobClientTest {
         .containsExactly(other);
     assertThat(jobs.select().type("unserved").retry()).isEmpty();
     assertThatThrownBy(() -> jobs.select().cancel()).hasMessageContaining("all jobs");
+  }
+
+  @Test
+  void selectionRetriesMoreThanAPageInTheOrderOfEachFirstJob() {
+    List<JobId> ids =
+        new ArrayList<>(
+            jobs.submitAll(IntStream.range(0, 201).mapToObj(n -> jobs.job("idle", n)).toList()));
+    cancelIdleJobs(201);
+    ids.set(0, jobs.retry(ids.getFirst()));
+    cancelIdleJobs(202);
+    assertThat(jobs.select().type("idle").retry()).isEmpty();
+
+    List<JobId> retries = jobs.select().type("idle").status(JobStatus.CANCELLED).retry();
+
+    assertThat(retries).isEqualTo(ids.stream().map(jobs::retry).toList());
+    assertThatThrownBy(() -> jobs.delete(ids.getFirst()))
+        .hasMessageContaining(retries.getFirst().toString());
+    cancelIdleJobs(403);
+  }
+
+  private static void cancelIdleJobs(int cancelledInAll) {
+    var _ = jobs.select().type("idle").cancel();
+    await()
+        .atMost(PATIENCE)
+        .until(
+            () ->
+                jobs.select().type("idle").status(JobStatus.CANCELLED).stream().count()
+                    == cancelledInAll);
   }
 
   @Test

@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import io.grapevine.coordination.BulkSubmission;
 import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.StoreFault;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.machine.MonotonicClock;
 import io.grapevine.coordination.queue.Queues;
@@ -56,6 +57,7 @@ import io.grapevine.scheduler.queue.JobQueueLimits;
 import io.grapevine.storage.jobs.JobStores;
 import io.grapevine.storage.jobs.SqlJobStore;
 import io.grapevine.storage.jobs.StoredJobs;
+import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.TestSql;
 import io.grapevine.testing.CoordinationSamples;
@@ -89,6 +91,8 @@ import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Scheduled jobs and schedules, with a real requester on a real store. The test moves the clock,
@@ -983,6 +987,145 @@ abstract class ScheduledJobsContract {
     assertWaits(retry, Reason.TIME);
     clock.jump(HOUR);
     requester.succeed(retry);
+  }
+
+  @Test
+  void seriesEndsAtItsHundredthRetryAndIsDeletedAsOne() throws Exception {
+    JobId first = cancelled(at(HOUR));
+    JobId latest = first;
+    for (int retries = 0; retries < 100; retries++) {
+      latest = retry(latest);
+      cancel(latest);
+    }
+
+    assertNotRetried(latest, "100 times");
+    assertThat(new Retries(requester.store, requester.peer).retry(job(first), JobOptions.DEFAULTS))
+        .isInstanceOf(Submission.Repeated.class);
+    assertThat(requester.peer.delete(List.of(latest))).hasSize(101);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void linkThatHasRecordedASuccessPassesAfterItsPredecessorIsDeleted(boolean isCancelledFirst)
+      throws Exception {
+    JobId predecessor = requester.submit(JobOptions.builder());
+    JobId successor = requester.submit(at(HOUR).after(List.of(predecessor)));
+    if (isCancelledFirst) {
+      cancel(successor);
+    }
+    requester.succeed(predecessor);
+    assertThat(requester.peer.delete(List.of(predecessor))).hasSize(1);
+    cancel(successor);
+
+    assertThat(job(retry(successor)).spec().options().predecessors()).isEmpty();
+  }
+
+  @Test
+  void retryIsRefusedIfItsPredecessorWasDeletedWithoutASuccess() {
+    JobId predecessor = cancelled(at(HOUR));
+    JobId successor = requester.submit(after(predecessor));
+    awaitEnd(successor, JobStatus.CANCELLED);
+    assertThat(requester.peer.delete(List.of(predecessor))).hasSize(1);
+
+    assertNotRetried(successor, predecessor + ", which has been deleted");
+  }
+
+  @Test
+  void afterAnyRefusesNoRetryAndWaitsForTheLatestJobOfASeries() throws Exception {
+    JobId dead = cancelled(at(HOUR));
+    JobId deleted = cancelled(at(HOUR));
+    JobId retried = cancelled(JobOptions.builder());
+    JobId summary = cancelled(at(MINUTE).afterAny(List.of(dead, deleted, retried)));
+    assertThat(requester.peer.delete(List.of(deleted))).hasSize(1);
+    JobId unfinished = retry(retried);
+
+    JobId retry = retry(summary);
+
+    assertThat(job(retry).spec().options().afterAny()).containsExactly(dead, unfinished);
+    assertWaits(retry, Reason.PREDECESSOR);
+  }
+
+  @Test
+  void retryNeedsTheSourceOfItsPayloadOnlyUntilThatIsPiped() throws Exception {
+    JobId source = requester.submit(JobOptions.builder());
+    JobRequest piping =
+        new JobRequest(
+            ECHO,
+            JobRequest.PENDING_PAYLOAD,
+            JobOptions.builder().payloadFrom(source).build(),
+            "ada",
+            null);
+    JobId early = requester.submit(piping);
+    JobId late = requester.submit(piping);
+    cancel(early);
+    cancel(late);
+    requester.succeed(source);
+
+    JobId piped = retry(early);
+    requester.dial(piped, 1);
+    cancel(piped);
+    assertThat(requester.peer.delete(List.of(source))).hasSize(1);
+
+    assertThat(requester.peer.payload(retry(piped)).orElseThrow().bytes().text()).isEqualTo("done");
+    assertNotRetried(late, source + ", which has been deleted");
+  }
+
+  @Test
+  void predecessorThatIsDeletedDuringASubmissionIsRefusedLikeAnUnknownOne() {
+    Admission admission = requester.peer.admission();
+    JobId first = cancelled(at(HOUR));
+    JobId second = cancelled(at(HOUR));
+    Submission unavailable = SchedulerDriver.unavailable(StoreFault.UNAVAILABLE);
+    assertThat(admission.admit(request("ada", after(first)), (_, _) -> unavailable))
+        .isEqualTo(unavailable);
+
+    Submission single =
+        admission.admit(
+            request("ada", after(first)),
+            (_, _) -> {
+              deleteBehindTheCache(first);
+              return unavailable;
+            });
+    BulkSubmission bulk =
+        admission.admitAll(
+            List.of(request("ada", at(HOUR)), request("ada", after(second))),
+            (_, _) -> {
+              deleteBehindTheCache(second);
+              return Optional.of(new BulkSubmission.Refused(0, unavailable));
+            });
+
+    assertThat(single).isInstanceOf(Submission.OutOfRange.class);
+    assertThat(bulk)
+        .isInstanceOfSatisfying(
+            BulkSubmission.Refused.class,
+            refused -> {
+              assertThat(refused.index()).isOne();
+              assertThat(refused.reason()).isInstanceOf(Submission.OutOfRange.class);
+            });
+  }
+
+  /** Deletes a job as another requester does, whose notification has not arrived yet. */
+  private void deleteBehindTheCache(JobId job) {
+    requester
+        .database
+        .writer()
+        .submit(
+            rows ->
+                rows.add(
+                    TestSql.of(rows, "DELETE FROM jobs WHERE id = ?", (Object) Columns.id(job))))
+        .join();
+  }
+
+  private JobId cancelled(JobOptionsBuilder options) {
+    JobId job = requester.submit(options);
+    cancel(job);
+    return job;
+  }
+
+  private void assertNotRetried(JobId job, String reason) {
+    assertThatExceptionOfType(Retries.NotRetriedException.class)
+        .isThrownBy(() -> retry(job))
+        .withMessageContaining(reason);
   }
 
   @Test

@@ -15,6 +15,7 @@ import io.grapevine.files.DiskSpace;
 import io.grapevine.files.FileFolder;
 import io.grapevine.files.Sweeps;
 import io.grapevine.job.Content;
+import io.grapevine.job.Delivery;
 import io.grapevine.job.FileEntry;
 import io.grapevine.job.FileList;
 import io.grapevine.job.JobEvent;
@@ -396,6 +397,85 @@ abstract class JobFilesContract {
 
     assertResult(retry(tree), "A");
     assertThat(runs).containsExactly("video", "a");
+  }
+
+  @Test
+  void retryOfABatchThatHasLostAFileIsRefused() {
+    answer("", file("A"));
+    answer("", FAILURE);
+    JobId batch =
+        submit("ada", Content.of(ListTypes.ITEMS, "1\n2\n".getBytes(UTF_8)), JobOptions.builder());
+    ended(batch);
+    assertThat(retain(0, AFTER_THE_HOUR)).isEmpty();
+
+    assertThatThrownBy(() -> retry(batch)).hasMessageContaining("as a new batch");
+  }
+
+  @Test
+  void retryIsRefusedOnceItWouldRepeatASucceededAtMostOnceJob() throws Exception {
+    Child once =
+        new Child(TYPE, file("a"), JobOptions.builder().delivery(Delivery.AT_MOST_ONCE).build());
+    answer("a", file("A"));
+    answer("b", FAILURE);
+    answer("b", FAILURE);
+    JobId retry = retry(run("ada", "video", children(once, child("b"))));
+    ended(retry);
+    assertThat(retain(1, AFTER_THE_HOUR)).containsExactly("video");
+
+    assertThatThrownBy(() -> retry(retry)).hasMessageContaining("AT_MOST_ONCE");
+  }
+
+  @Test
+  void lostListThatALaterJobHasReplacedRefusesNoRetry() throws Exception {
+    Child once =
+        new Child(TYPE, file("a"), JobOptions.builder().delivery(Delivery.AT_MOST_ONCE).build());
+    answer("a", file("A"));
+    answer("b", FAILURE);
+    JobId lost = run("ada", "video", children(once, child("b")));
+    assertThat(retain(1, AFTER_THE_HOUR)).containsExactly("video");
+    // Only an earlier build has allowed this retry.
+    answer("video", children(child("b")));
+    answer("b", FAILURE);
+    JobId afresh = ended(submit("ada", file("video"), JobOptions.builder().retryOf(lost))).job();
+    answer("b", file("B"));
+
+    assertResult(retry(afresh), "B");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void filesOfASeriesAreReleasedOnlyWithItsLatestJob(boolean isLatest) throws Exception {
+    JobId tree = failedTree();
+    answer("c", FAILURE);
+    JobId retry = retry(tree);
+    ended(retry);
+    List<String> all = retain();
+
+    store.release(isLatest ? retry : tree);
+
+    assertThat(retain(0, WITHIN_THE_HOUR)).isEqualTo(isLatest ? List.of() : all);
+  }
+
+  @Test
+  void pendingCallbackOfAnEarlierJobHoldsTheFilesOfItsSeries() throws Exception {
+    answer("a", FAILURE);
+    answer("a", file("A"));
+    JobId dead =
+        ended(submit("ada", file("a"), JobOptions.builder().callback("http://a.example/"))).job();
+    JobId retry = ended(retry(dead)).job();
+
+    deliverCallback(retry);
+    assertThat(retain(0, AFTER_THE_HOUR)).containsExactly("A", "a");
+
+    deliverCallback(dead);
+    assertThat(retain(0, AFTER_THE_HOUR)).isEmpty();
+  }
+
+  private void deliverCallback(JobId job) {
+    CallbackStore callbacks = store.backend.callbacks();
+    callbacks.pending(Set.of(), Set.of(), 2).stream()
+        .filter(callback -> callback.job().equals(job))
+        .forEach(callback -> callbacks.record(callback.with(callback.status().delivered())));
   }
 
   @Test

@@ -583,6 +583,117 @@ abstract class JobTreesContract {
   }
 
   @Test
+  void optionsOfARetryHoldAtEveryDepthUntilALaterRetryChangesThem() throws Exception {
+    tend();
+    failing.add("2");
+    String list = nested("{'type':'echo','payload':2,'maxAttempts':1}\n");
+    JobId parent = submit(request(SPLIT, list, JobOptions.builder().maxAttempts(9)));
+    Duration time = Duration.ofMinutes(2);
+
+    // The parent has this value already, but its descendants do not.
+    JobId first = retry(parent, JobOptions.builder().maxAttempts(9).build());
+    assertThat(descendants(first)).map(JobOptions::maxAttempts).containsExactly(9, 9);
+
+    JobId second = retry(first, JobOptions.builder().attemptTimeout(time).build());
+    assertThat(descendants(second))
+        .extracting(JobOptions::maxAttempts, JobOptions::attemptTimeout)
+        .containsExactly(tuple(9, time), tuple(9, time));
+
+    JobId third = retry(second, JobOptions.builder().maxAttempts(4).build());
+    assertThat(descendants(third))
+        .extracting(JobOptions::maxAttempts, JobOptions::attemptTimeout)
+        .containsExactly(tuple(4, time), tuple(4, time));
+  }
+
+  @Test
+  void parentThatIsCancelledBeforeItsListIsCheckedSplitsAgainWithTheOptionsOfItsRetry()
+      throws Exception {
+    JobId parent = waiting(split(nested("{'type':'echo','maxAttempts':1}\n")));
+    peer.coordination.cancelAll(List.of(job(parent).spec()), "enough");
+    tend();
+
+    JobId retry = retry(parent, JobOptions.builder().maxAttempts(9).build());
+
+    assertThat(descendants(retry)).map(JobOptions::maxAttempts).containsExactly(9, 9);
+    assertThat(job(retry).attempts()).hasSize(1);
+  }
+
+  /** Awaits the end of a job, and returns the options of all jobs below it. */
+  private List<JobOptions> descendants(JobId parent) {
+    ended(parent);
+    return children(parent).stream()
+        .flatMap(
+            child ->
+                Stream.concat(Stream.of(child.spec().options()), descendants(child.id()).stream()))
+        .toList();
+  }
+
+  @Test
+  void retryAdoptsALastStepThatHasSucceeded() throws Exception {
+    storageOf(store).queues().setPaused(ECHO, true);
+    JobId parent = waiting(split("{'type':'login','payload':{}}\n" + LAST));
+    await(
+        () -> {
+          turn(parent, policy());
+          return children(parent).size() == 2;
+        });
+    storageOf(store).queues().setPaused(ECHO, false);
+    assertResult(children(parent).getLast().id(), "[true]");
+    peer.coordination.cancelAll(List.of(job(parent).spec()), "enough");
+    tend();
+    runs.clear();
+
+    assertResult(retryCancelled(parent), "[true]");
+    assertThat(runs).isEmpty();
+  }
+
+  @Test
+  void adoptedChildCountsOnceInTheSizeOfItsSeries() throws Exception {
+    tend();
+    failing.add("2");
+    JobId batch =
+        batch("'%s'\n2\n".formatted("x".repeat(20_000)).replace('\'', '"'), JobOptions.builder());
+    ended(batch);
+    long first = sizeOfLargestRoot();
+
+    ended(retry(batch, JobOptions.DEFAULTS));
+
+    // The retry has its own copy of the list, but not of the item's payload and result.
+    assertThat(sizeOfLargestRoot() - first).isBetween(20_000L, 30_000L);
+  }
+
+  private long sizeOfLargestRoot() {
+    return TestSql.reads(database)
+        .sql("SELECT max(content_size) FROM jobs WHERE parent IS NULL")
+        .query(Long.class)
+        .single();
+  }
+
+  @Test
+  void retryThatIsCancelledBetweenTwoPortionsLosesNoSuccessOfEither() throws Exception {
+    tend();
+    int count = ParentStep.MAX_CHILDREN_PER_STEP + 1;
+    failing.add("1");
+    JobId parent = split(echoes(count));
+    ended(parent);
+    restart();
+    JobId halfway = mend(parent, JobOptions.DEFAULTS);
+    await(
+        () -> {
+          commitOnce(halfway);
+          return rows("children") > count;
+        });
+    await(() -> rows("jobs WHERE outcome = 'SUCCEEDED'") == count);
+    peer.coordination.cancelAll(List.of(job(halfway).spec()), "enough");
+    tend();
+    ended(halfway);
+    assertThat(rows("children")).isEqualTo(2 * count - 1);
+
+    assertThat(ended(retryCancelled(halfway)).failure()).isNull();
+    assertThat(runs).containsExactly("1");
+  }
+
+  @Test
   void retryOfACancelledParentRepeatsItsCancelledChildren() throws Exception {
     tend();
     JobId parent = split(UNSERVED);

@@ -16,14 +16,18 @@ import io.grapevine.coordination.queue.Queues.Earnings;
 import io.grapevine.coordination.queue.StoredQueue;
 import io.grapevine.coordination.store.CallbackStore;
 import io.grapevine.job.Content;
+import io.grapevine.job.Failure;
+import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.Outcome;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
 import io.grapevine.ledger.Payee;
 import io.grapevine.storage.JobStoreConfig;
+import io.grapevine.storage.maintenance.JobRows;
 import io.grapevine.storage.maintenance.QueueCounts;
 import io.grapevine.storage.maintenance.Retention;
 import io.grapevine.storage.sql.Database;
@@ -233,6 +237,109 @@ abstract class RetentionTest {
     assertThat(apply(config)).containsExactly(job(3), job(4), job(5));
     assertThat(apply(config, after(DAY.multipliedBy(29)))).containsExactly(job(6), job(7));
     assertThat(apply(config, after(DAY.multipliedBy(31)))).containsExactly(job(1), job(2));
+  }
+
+  @Test
+  void seriesHasTheAgeOfItsLatestJobAndStaysWhileThatIsUnfinished() {
+    finish(1, 2);
+    retry(1, 9);
+    JobStoreConfig config = JobStores.config(DAY, 20, 1 << 20, LEASE);
+    assertThat(apply(config, after(LONG))).containsExactly(job(2));
+
+    store.append(refused(9), null).join();
+
+    assertThat(apply(config, after(DAY.plusSeconds(8)))).isEmpty();
+    assertThat(apply(config, after(DAY.plusSeconds(10)))).containsExactlyInAnyOrder(job(1), job(9));
+  }
+
+  @Test
+  void seriesCountsAsOneJobWithTheSizeOfAllItsMembers() {
+    series(1, 3);
+    finish(4, 1);
+    long each = submitted(1).spec().payload().size();
+
+    assertThat(apply(JobStores.config(LONG, 2, 4 * each, LEASE))).isEmpty();
+    assertThat(apply(JobStores.config(LONG, 2, 3 * each, LEASE)))
+        .containsExactlyInAnyOrder(job(1), job(2), job(3));
+  }
+
+  @Test
+  void seriesIsKeptByItsLatestOutcomeOtherThanACancellation() {
+    finish(1, 2);
+    retry(1, 3);
+    succeed(3);
+    retry(2, 4);
+    cancel(4);
+    retry(4, 5);
+    cancel(5);
+    submit(6, "ada");
+    cancel(6);
+    retry(6, 7);
+    cancel(7);
+    JobStoreConfig config =
+        new JobStoreConfig(DAY, DAY.multipliedBy(30), 20, 1 << 20, null, LEASE, true);
+
+    assertThat(apply(config, after(DAY.multipliedBy(29))))
+        .containsExactlyInAnyOrder(job(1), job(3));
+    assertThat(apply(JobStores.config(LONG, 0, 1 << 20, LEASE), after(DAY))).hasSize(5);
+    assertThat(store.queue().deadJobsDeletedEarly()).as("counts no cancelled series").isOne();
+  }
+
+  @Test
+  void pendingCallbackOfAnEarlierJobKeepsItsSeries() {
+    store.admit(StoredJobs.withCallback(submitted(1), "http://a/"), null, null).join();
+    store.append(refused(1), null).join();
+    retry(1, 2);
+    succeed(2);
+    assertThat(apply(KEEP_NONE, after(DAY))).isEmpty();
+
+    CallbackStore callbacks = storageOf(store).callbacks();
+    CallbackStore.Entry callback = callbacks.pending(Set.of(), Set.of(), 1).getFirst();
+    callbacks.record(callback.with(callback.status().delivered()));
+
+    assertThat(apply(KEEP_NONE, after(DAY))).containsExactlyInAnyOrder(job(1), job(2));
+  }
+
+  @Test
+  void transactionDeletesOnlyAsManyWholeSeriesAsFitItsLimit() {
+    List.of(1, 101, 201).forEach(first -> series(first, 84));
+    List<JobId> latest = List.of(job(84), job(184), job(284));
+
+    JobRows.Deletion step =
+        database.writer().call(rows -> tables().deleteSeries(rows, latest)).join();
+
+    assertThat(step.deleted()).hasSize(2 * 84);
+    assertThat(step.left()).containsExactly(job(284));
+    assertThat(count("jobs")).isEqualTo(84);
+  }
+
+  private void series(int first, int jobs) {
+    finish(first, 1);
+    for (int number = first + 1; number < first + jobs; number++) {
+      retry(number - 1, number);
+      store.append(refused(number), null).join();
+    }
+  }
+
+  private void retry(int dead, int number) {
+    store.admit(submitted(number, "ada", options -> options.retryOf(job(dead))), null, null).join();
+  }
+
+  private void cancel(int number) {
+    Failure failure = Failure.permanent(FailureCode.CANCELLED, "no need");
+    Outcome outcome =
+        new Outcome(
+            job(number),
+            JobSamples.ECHO,
+            JobStatus.CANCELLED,
+            StoredJobs.SELF,
+            null,
+            0,
+            failure,
+            null);
+    store
+        .append(new JobEvent.Concluded(job(number), START.plusSeconds(number), outcome), null)
+        .join();
   }
 
   @Test
