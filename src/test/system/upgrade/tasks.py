@@ -14,8 +14,8 @@ def save(name, content):
     return job.folder / name
 
 
-def count_run(name):
-    with (TRIAL / "runs").open("a") as runs:
+def count_run(name, file="runs"):
+    with (TRIAL / file).open("a") as runs:
         print(name, file=runs)
 
 
@@ -82,3 +82,21 @@ def broken(number: int) -> int:
 @task
 def divide(dividend: int, divisor: int) -> int:
     return dividend // divisor
+
+
+@task
+def branch(name: str) -> list:
+    """Splits into a good leaf and another branch, which has only a bad leaf."""
+    count_run(name, "series-runs")
+    if name.endswith("/"):
+        return fan_out([leaf.job(f"{name}good"), branch.job(f"{name}bad")])
+    return fan_out([leaf.job(name)])
+
+
+@task
+def leaf(name: str) -> str:
+    if name.endswith("bad"):
+        assert (TRIAL / "upgraded").exists()
+    else:
+        count_run(name, "series-runs")
+    return name

@@ -1,9 +1,9 @@
 """An earlier build fills the stores of a requester and an invited worker, and is killed. This build then finishes all its work.
 
 The store has finished, waiting, running and dead jobs, a half-finished batch, half-finished trees of files, paused queues, a
-schedule, a member and rewards. One build also stores options that have since been removed. Each --earlier names a folder with
-the grapevine.jar of a build, and with its Python package in the subfolder python. `.ci/nightly upgrade` builds those. The test
-needs root and PostgreSQL.
+schedule, a member and rewards. One build also stores options that have since been removed, and retries. Each --earlier names a
+folder with the grapevine.jar of a build, and with its Python package in the subfolder python. `.ci/nightly upgrade` builds
+those. The test needs root and PostgreSQL.
 """
 
 import collections
@@ -25,10 +25,11 @@ from support.postgres import Postgres
 from support.waiting import until
 
 TASKS = Path(__file__).with_name("tasks.py")
-TYPES = "split split-in-halves reverse reverse-later merge double tick hold broken divide".split()
+TYPES = "split split-in-halves reverse reverse-later merge double tick hold broken divide branch leaf".split()
 PAUSED = "reverse-later", "merge", "double"
 REWARD = 5
 LAST_BUILD_WITH_REMOVED_OPTIONS = "6ae8c2fd2"
+LAST_BUILD_WITHOUT_SERIES = "6ae8c2fd2"
 READER_KEY = "reader-0123456789"
 Build = collections.namedtuple("Build", "jar python_path")
 CURRENT = Build(JAR, f"{ROOT}/src/python/src:{ROOT}/target/python")
@@ -57,13 +58,18 @@ def upgrade(earlier, store):
         storage = cleanup.enter_context(Postgres(Path.cwd())).peer_settings() if store == "postgres" else {}
         has_removed_options = os.path.basename(earlier) == LAST_BUILD_WITH_REMOVED_OPTIONS
         network = Network(storage | ({"access.keys.rita.key": READER_KEY} if has_removed_options else {}))
+        series = Series(network) if os.path.basename(earlier) == LAST_BUILD_WITHOUT_SERIES else None
         with network.running(Build(f"{earlier}/grapevine.jar", f"{earlier}/python")):
             work = (WorkWithRemovedOptions if has_removed_options else Work)(network)
             work.begin()
+            if series:
+                series.begin()
         Path("upgraded").touch()
         with network.running(CURRENT):
             work.check_state()
             work.finish()
+            if series:
+                series.finish()
             assert " ERROR " not in network.log(), "A peer has logged an error."
 
 
@@ -130,6 +136,17 @@ class Network:
     def await_status(self, job, status):
         until(f"the job {job} is {status}", lambda: self.status(job) == status)
 
+    def retry(self, job):
+        return self.call("POST", f"jobs/{job}/retry")["id"]
+
+    def cancel(self, job):
+        self.call("POST", f"jobs/{job}/cancel")
+        self.await_status(job, "CANCELLED")
+        return job
+
+    def delete(self, job):
+        until(f"the job {job} is deleted", lambda: self.send("DELETE", f"jobs/{job}")[0] == 204)
+
     def succeeded(self, work_type):
         return {job["id"] for job in self.call("GET", f"jobs?type={work_type}&status=SUCCEEDED")["items"]}
 
@@ -143,8 +160,8 @@ class Network:
         return sum(row["reward"] for row in self.call("GET", "rewards")["items"])
 
 
-def runs():
-    return collections.Counter(Path("runs").read_text().split())
+def runs(file="runs"):
+    return collections.Counter(Path(file).read_text().split())
 
 
 class Work:
@@ -207,7 +224,7 @@ class Work:
         network = self.network
         for work_type in PAUSED:
             network.call("PUT", f"queues/{work_type}", {"paused": False})
-        self.results[network.call("POST", f"jobs/{self.dead}/retry")["id"]] = b"1"
+        self.results[network.retry(self.dead)] = b"1"
         for job, result in self.results.items():
             network.await_status(job, "SUCCEEDED")
             assert network.exchange("GET", f"jobs/{job}/result") == result
@@ -294,3 +311,89 @@ class WorkWithRemovedOptions(Work):
         self.network.await_status(batch, "FAILED")
         assert "common members" in self.network.call("GET", f"jobs/{batch}")["failure"]["detail"]
         assert self.network.children(batch) == children
+
+
+class Series:
+    """Series of batches and of nested trees, some with a deleted member, and successors of deleted jobs."""
+
+    def __init__(self, network):
+        self.network = network
+        self.members = {}
+
+    def failed(self, job):
+        self.network.await_status(job, "FAILED")
+        return job
+
+    def submit(self, kind, name):
+        """Returns a job with two leaves, of which one fails until the upgrade."""
+        if kind == "tree":
+            return self.network.submit("branch", f"{name}/", concurrencyKey=name)
+        batch = {"type": "leaf", "items": [f"{name}/good", f"{name}/bad"]}
+        return self.network.call("POST", f"batches?concurrencyKey={name}", batch)["id"]
+
+    def add_failed_retries(self, name, deleted=None):
+        members = self.members[name]
+        for _ in range(2):
+            members.append(self.failed(self.network.retry(members[-1])))
+        if deleted is not None:
+            self.network.delete(members.pop(deleted))
+
+    def add_retry_that_never_begins(self, name, is_cancelled):
+        """A job in a paused queue holds the concurrency key until after the upgrade."""
+        self.network.submit("double", 0, concurrencyKey=name)
+        retry = self.network.retry(self.members[name][-1])
+        self.members[name].append(self.network.cancel(retry) if is_cancelled else retry)
+
+    def begin(self):
+        network = self.network
+        network.call("PUT", "queues/leaf", {"defaults": {"maxAttempts": 1}})
+        for kind in "batch", "tree":
+            for story in "whole", "no-first", "no-middle", "no-last", "cancelled", "waiting":
+                self.members[f"{kind}-{story}"] = [self.failed(self.submit(kind, f"{kind}-{story}"))]
+            self.add_failed_retries(f"{kind}-whole")
+            self.add_failed_retries(f"{kind}-no-first", deleted=0)
+            self.add_failed_retries(f"{kind}-no-middle", deleted=1)
+            self.add_failed_retries(f"{kind}-no-last", deleted=2)
+            self.add_retry_that_never_begins(f"{kind}-cancelled", is_cancelled=True)
+            self.add_retry_that_never_begins(f"{kind}-waiting", is_cancelled=False)
+
+        success = network.submit("tick", 1)
+        self.after_success = self.failed(network.submit("broken", 1, maxAttempts=1, after=[success]))
+        failure = network.submit("broken", 1, maxAttempts=1, delay="1h")
+        self.after_failure = network.submit("tick", 1, after=[failure])
+        network.cancel(failure)
+        network.await_status(self.after_failure, "CANCELLED")
+        network.delete(success)
+        network.delete(failure)
+        self.runs = runs("series-runs")
+
+    def check_refusal(self, method, path, reason):
+        status, problem = self.network.send(method, path)
+        assert status == 409 and reason in problem.decode(), problem
+
+    def finish(self):
+        network = self.network
+        network.await_status(network.retry(self.after_success), "SUCCEEDED")
+        self.check_refusal("POST", f"jobs/{self.after_failure}/retry", "deleted")
+
+        for name, members in self.members.items():
+            if name.endswith("no-last"):
+                self.check_refusal("POST", f"jobs/{members[-1]}/retry", "deleted")
+            else:
+                self.finish_series(name, members)
+            self.check_refusal("DELETE", f"jobs/{members[0]}", "retried")
+            network.delete(members[-1])
+            assert {network.send("GET", f"jobs/{job}/events")[0] for job in members} == {404}
+        assert runs("series-runs") == self.runs, "A job that had succeeded has run again."
+
+    def finish_series(self, name, members):
+        network = self.network
+        if not name.endswith("waiting"):
+            members.append(network.retry(members[-1]))
+        network.await_status(members[-1], "SUCCEEDED")
+        if name.endswith("no-middle"):
+            # The gap has cut the series in two, and the later part must keep the children that it has adopted.
+            network.delete(members.pop(0))
+        path = f"jobs/{members[-1]}/result" if name.startswith("tree") else f"batches/{members[-1]}/results"
+        results = network.exchange("GET", path).decode()
+        assert f"{name}/good" in results and f"{name}/bad" in results
