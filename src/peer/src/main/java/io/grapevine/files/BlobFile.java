@@ -119,7 +119,10 @@ public record BlobFile(Path path, Digest digest, long size) implements Bytes.Sou
       file.seek(size + Integer.BYTES * index);
       expected = file.readInt();
     } catch (FileNotFoundException unopened) {
-      throw Files.notExists(path) ? damage("is missing") : unopened;
+      // This is not logged, because the file may have been deleted rightly since the read began.
+      throw Files.notExists(path)
+          ? new DamagedDataException("the file " + digest + " is missing")
+          : unopened;
     }
     if (expected != checksum(crc(piece, piece.length), digest)) {
       Files.deleteIfExists(path);

@@ -18,6 +18,7 @@ import io.grapevine.coordination.directory.PeerNames;
 import io.grapevine.coordination.directory.WorkCatalog;
 import io.grapevine.coordination.directory.WorkTypeDescription;
 import io.grapevine.coordination.store.AttemptLogs;
+import io.grapevine.coordination.store.JobFiles;
 import io.grapevine.coordination.store.JobPage;
 import io.grapevine.coordination.store.JobQuery;
 import io.grapevine.coordination.store.JobReader;
@@ -32,6 +33,7 @@ import io.grapevine.job.Quarantine;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Blob;
+import io.grapevine.job.data.Digest;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
@@ -44,8 +46,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.test.util.ReflectionTestUtils;
 
@@ -59,6 +63,7 @@ public final class FakeCoordinationService
   private final Map<JobId, Job> jobs = new HashMap<>();
   private final Map<JobId, List<JobEvent>> histories = new HashMap<>();
   private final Map<JobId, Content> results = new HashMap<>();
+  private final Set<Digest> deletedFiles = ConcurrentHashMap.newKeySet();
   private final List<Watcher> watchers = new CopyOnWriteArrayList<>();
   private final List<Consumer<JobEvent>> watchersOfAll = new CopyOnWriteArrayList<>();
   private final List<JobRequest> requests = new ArrayList<>();
@@ -399,6 +404,23 @@ public final class FakeCoordinationService
 
   public JobReader store() {
     return this;
+  }
+
+  /** Removes a file from the store, as retention does. */
+  public void deleteFile(Digest digest) {
+    deletedFiles.add(digest);
+  }
+
+  @Override
+  public JobFiles files() {
+    return new StubJobFiles() {
+      @Override
+      public Set<Digest> keptBy(JobId job, List<Digest> digests) {
+        return digests.stream()
+            .filter(it -> !deletedFiles.contains(it))
+            .collect(Collectors.toSet());
+      }
+    };
   }
 
   @Override

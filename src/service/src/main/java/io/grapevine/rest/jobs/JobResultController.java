@@ -146,8 +146,13 @@ final class JobResultController {
       @RequestHeader(HttpHeaders.RANGE) @Nullable String range,
       ApiClient client,
       HttpServletResponse response) {
-    Content file = store.files().ofJob(id, digest).orElseThrow(JobResultController::gone);
+    Content file = fileOf(id, digest);
+    check(file.bytes(), () -> fileOf(id, digest));
     return send(file, name == null ? null : FileEntry.baseName(name), range, client, response);
+  }
+
+  private Content fileOf(JobId id, Digest digest) {
+    return store.files().ofJob(id, digest).orElseThrow(JobResultController::gone);
   }
 
   private void requireKept(JobId id, Content content) {
@@ -167,6 +172,7 @@ final class JobResultController {
       HttpServletResponse response)
       throws IOException {
     if (!content.isComposite()) {
+      check(content.bytes(), () -> requireKept(id, content));
       return send(content, content.fileName().orElse(null), range, client, response);
     }
     // A batch's body is not a JSON value, and a malicious worker's result may not be one either.
@@ -204,7 +210,6 @@ final class JobResultController {
       @Nullable String range,
       ApiClient client,
       HttpServletResponse response) {
-    check(content.bytes());
     ResponseHeaders.sandbox(response);
     MediaType type = ResponseHeaders.contentType(content.mediaType());
     ResponseEntity.BodyBuilder answer =
@@ -227,13 +232,17 @@ final class JobResultController {
    * Throws if the bytes are corrupt. Content above {@link #MAX_CHECKED_FIRST} is not verified in
    * advance: its first download is aborted when it reaches the corruption, and later ones fail
    * here.
+   *
+   * @param requireKept throws if the file has been deleted since the request found it, which is no
+   *     damage
    */
-  private static void check(Bytes bytes) {
+  private static void check(Bytes bytes, Runnable requireKept) {
     try {
       if (bytes.source() != null) {
         (bytes.size() <= MAX_CHECKED_FIRST ? bytes : bytes.slice(0, 1)).forEachPiece(_ -> {});
       }
     } catch (DamagedDataException damaged) {
+      requireKept.run();
       throw new UncheckedIOException(damaged);
     } catch (IOException unavailable) {
       throw new StoreAccessException("a file cannot be read", unavailable);

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.DamagedDataException;
 import io.grapevine.rest.RestTest;
 import io.grapevine.testing.DamagedSource;
 import io.grapevine.testing.JobStories;
@@ -151,6 +152,21 @@ class JobResultTest extends RestTest {
     assertThat(log).contains(path + "/result found damaged data");
     assertThat(json(get(path)).path("result").hasNonNull("json")).isFalse();
     assertThat(get(path).statusCode()).isEqualTo(200);
+  }
+
+  @Test
+  void resultThatIsDeletedDuringTheRequestIsGoneAndNotDamaged() throws Exception {
+    Job job = service.given("echo", "1", Map.of());
+    Content stored = Content.of("text/plain", job.id().toString().getBytes(UTF_8));
+    Bytes.Source deleted =
+        _ -> {
+          service.deleteFile(stored.digest());
+          throw new DamagedDataException("the file is missing");
+        };
+    JobStories.succeed(service, job, "application/json", "1");
+    service.deliver(job.id(), stored.from(Bytes.of(deleted, 2L * Bytes.MAX_PIECE)));
+
+    assertThat(get("/api/v1/jobs/" + job.id() + "/result").statusCode()).isEqualTo(410);
   }
 
   @Test
