@@ -41,6 +41,19 @@ def pytest_addoption(parser):
     add("--next", type=os.path.abspath, metavar="JAR", help="upgrade the peers to this jar, and roll them back")
     add("--check", type=Path, metavar="FILE", help="judge a recorded history.json instead of recording one")
 
+    add = parser.getgroup("model", "The model-based tester, which shares --seed, --seconds and --slow").addoption
+    add("--stories", type=int, default=100, help="the most stories to begin within --seconds (default: %(default)s)")
+    add("--storms", type=int, default=5, help="the most storms to begin within --seconds (default: %(default)s)")
+    add("--length", type=int, default=30, help="operations in a story, or of each client in a storm")
+    add("--lanes", type=int, default=20, help="stories that run side by side (default: %(default)s)")
+    add("--replay", type=Path, metavar="FILE", help="play only this story, such as a shrunk one")
+    add("--shrink-seconds", type=int, default=300, help="time for shrinking failed stories (default: %(default)s)")
+    add("--retention", choices=["age", "count"], help="keep finished jobs only for seconds, or only a few of them")
+    add("--postgres", action="store_true", help="store the jobs in PostgreSQL instead of SQLite")
+    add("--requesters", type=int, default=1, help="more than one need --postgres")
+    add("--remote-worker", action="store_true", help="run the handlers in a peer that is not a requester")
+    add("--kill-every", type=float, metavar="SECONDS", help="the mean time between two kills of a requester")
+
     add = parser.getgroup("application", "The check of the example application").addoption
     add("--release", type=Path, default=ROOT / "target", metavar="FOLDER", help="has the wheels (default: target)")
     add("--picture", type=os.path.abspath, metavar="FILE", help="save a picture of the web UI instead of checking")
