@@ -6,6 +6,7 @@ Stories run side by side in *lanes*. Each lane has a client and two work types o
 import contextlib
 import random
 import sqlite3
+import threading
 from http.client import HTTPException
 
 from model.endpoint import Endpoint
@@ -48,6 +49,7 @@ class Cluster:
         self.endpoint = cleanup.enter_context(Endpoint())
         self.database = cleanup.enter_context(Postgres(folder, role="grapevine")) if options.postgres else None
         self.disruptions = 0  # This counts both the kills and the restarts.
+        self.stopped = threading.Event()
         names = [f"r{number}" for number in range(options.requesters)]
         self.addresses = {name: free_address() for name in names + (["w0"] if options.remote_worker else [])}
         if options.remote_worker:
@@ -63,6 +65,7 @@ class Cluster:
         self.peers = self.requesters + workers
         for peer in self.peers:
             cleanup.enter_context(peer)
+        cleanup.callback(self.stopped.set)
         self._await_ready()
 
     def _requester_settings(self):

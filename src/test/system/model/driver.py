@@ -94,6 +94,7 @@ class Driver:
         """Repeats the call while a requester is down, as a careful client would."""
         deadline = time.monotonic() + PATIENCE
         while True:
+            assert not self.cluster.stopped.is_set(), "The test was interrupted."
             mark, peer = self.cluster.mark(), random.choice(self.cluster.requesters)
             status, content = peer.call(client or f"c{self.lane}", method, path, body, headers)
             if NO_ANSWER < status < 500:

@@ -98,6 +98,7 @@ class Player:
 
     def await_agreement(self):
         driver, last, since, pause = self.driver, None, time.monotonic(), 0.03
+        mark = driver.cluster.mark()
         while found := list(self.differences()):
             if found != last or driver.cluster.is_down:
                 last, since = found, time.monotonic()
@@ -105,6 +106,8 @@ class Player:
             if lasting or time.monotonic() - since > driver.patience():
                 if any(map(has_met_slowness, driver.views.values())):
                     raise Unclear("the machine was too slow")
+                if mark != driver.cluster.disruptions and self.model.has_passed_time:
+                    raise Unclear("a kill met a short time limit")
                 if self.model.doubt:
                     raise Unclear(self.model.doubt)
                 first = (lasting + found)[0]

@@ -107,11 +107,12 @@ class Model:
         self.defaults = {}
         self.schedule = None
         self.scheduled_job = None
+        self.has_passed_time = False  # A short time limit has passed after the latest operation.
         self.doubt = None  # This says why the documentation allows more than one state after the latest operation.
 
     def apply(self, operation):
         """Returns OK, a Refusal, Changes or the symbols in the answer. None means that the operation is skipped."""
-        self.doubt = None
+        self.doubt, self.has_passed_time = None, False
         if not all(name in self.jobs for name in names_in(operation)):
             return None
         unfinished, in_line = self.unfinished(), self.waiting_for_keys()
@@ -156,7 +157,9 @@ class Model:
             if job := self.next_to_get_key():
                 job.holds_key = True
                 granted.add(job)
-            elif not self.pass_time():
+            elif self.pass_time():
+                self.has_passed_time = True
+            else:
                 return granted
 
     def state(self):
@@ -299,8 +302,11 @@ class Model:
         return any(member.name in sources for member in job.series)
 
     def is_protected(self, job):
-        """Says whether retention must keep the series. A callback to the broken receiver stays pending."""
-        return self.is_source(job) or any(not it.is_over or it.options.get("callback") == "broken" for it in job.series)
+        """Says whether retention must keep the series. A callback to the broken receiver stays pending.
+
+        Unlike DELETE, retention may take the source of a payload, because the successor has its own copy by then.
+        """
+        return any(not it.is_over or it.options.get("callback") == "broken" for it in job.series)
 
     def erase(self, job):
         for member in job.series:
