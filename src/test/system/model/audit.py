@@ -59,13 +59,15 @@ def heal(driver):
             break
         drain(driver)
     stored = {view["id"]: view for view in driver.roots()}
+    retries = {view["retryOf"]: job_id for job_id, view in stored.items()}
 
     def has_succeeded(job_id):
-        view = stored.get(job_id)
-        return view and (has_succeeded(view["retriedBy"]) if view["retriedBy"] else view["status"] == "SUCCEEDED")
+        if job_id in retries:
+            return has_succeeded(retries[job_id])
+        return job_id in stored and stored[job_id]["status"] == "SUCCEEDED"
 
     for job_id, view in stored.items():
-        if view["status"] in DEAD and not view["retriedBy"] and all(map(has_succeeded, needed(view))):
+        if view["status"] in DEAD and job_id not in retries and all(map(has_succeeded, needed(view))):
             answers = [call.body.get("detail") for call in driver.calls if call.operation.get("job") == job_id]
             raise Fault("incurable", f"{driver.name(job_id)} is {view['status']}: {view['error']}; {answers[-1:]}")
 
@@ -189,9 +191,12 @@ def check_series(history):
     """A series is stored as a whole, and does not fork."""
     roots = {job_id: job for job_id, job in history.listed.items() if not job["parent"]}
     for job_id, job in roots.items():
-        for link, back in ("retryOf", "retriedBy"), ("retriedBy", "retryOf"):
-            if job[link] and roots.get(job[link], {}).get(back) != job_id:
-                yield f"{history.name(job_id)} has the {link} {history.name(job[link])}, which does not refer back"
+        if job["retryOf"] and job["retryOf"] not in roots:
+            yield f"{history.name(job_id)} is listed without the job that it repeats"
+        retry = next((other for other in roots if roots[other]["retryOf"] == job_id), None)
+        # The peer reads retriedBy after the list, so it is missing if retention deletes the series in between.
+        if job["retriedBy"] != retry and (job["retriedBy"] or job_id in history.present):
+            yield f"{history.name(job_id)} names the retry {job['retriedBy']}, and not {retry}"
     for dead, retries in group(history.jobs, lambda job_id: history.jobs[job_id]["retryOf"]).items():
         if len(retries) > 1:
             yield f"{history.name(dead)} has the retries {history.names(retries)}"
