@@ -49,7 +49,13 @@ def peer(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Program]:
     left_out = "--grapevine.process.commands.thumb.arguments=cat"
     version = "--grapevine.worker.attributes.code-version=1.4.2"
     callbacks = "--grapevine.callbacks.allowed-networks=127.0.0.1/32"
-    settings = "--server.port=0", left_out, version, callbacks, *(f"--grapevine.network.{it}" for it in network)
+    settings = (
+        "--server.port=0",
+        left_out,
+        version,
+        callbacks,
+        *(f"--grapevine.network.{it}" for it in network),
+    )
     with grapevine(folder, "work", tasks, "--concurrency=2", *settings, DEBUG="True", TRACE="1") as program:
         program.expect("The web UI is at")
         yield program
