@@ -3381,7 +3381,7 @@ components:
           type: [array, "null"]
           description: >-
             Jobs and batches of this client, in this store, that must succeed before the job starts. If one of them
-            finishes without success, the job is cancelled.
+            finishes without success, the job is cancelled. A child cannot be named.
           items: {type: string, format: uuid}
           maxItems: 100
         afterAny:
@@ -3403,7 +3403,7 @@ components:
           description: >-
             An alternative to payload: the id of one of your own jobs, whose result becomes the payload once that job
             has succeeded. A job needs exactly one of payload and payloadFrom. It cannot be used for a type whose
-            payload has requirements or secrets.
+            payload has requirements or secrets, and cannot name a child.
       required: [type]
       if: {required: [payloadFrom]}
       else: {required: [payload]}

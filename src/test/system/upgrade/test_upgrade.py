@@ -381,7 +381,7 @@ class Series:
                 self.check_refusal("POST", f"jobs/{members[-1]}/retry", "deleted")
             else:
                 self.finish_series(name, members)
-            self.check_refusal("DELETE", f"jobs/{members[0]}", "retried")
+            self.check_refusal("DELETE", f"jobs/{members[0]}", members[-1])
             network.delete(members[-1])
             assert {network.send("GET", f"jobs/{job}/events")[0] for job in members} == {404}
         assert runs("series-runs") == self.runs, "A job that had succeeded has run again."

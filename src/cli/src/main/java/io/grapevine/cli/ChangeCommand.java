@@ -41,7 +41,7 @@ abstract class ChangeCommand extends PeerCommand {
   }
 
   /** Called with the peer's answer for each job that was named by its id. */
-  void changed(JsonNode job) throws IOException {}
+  void changed(JsonNode job) {}
 
   @Override
   public Integer call() throws IOException {
@@ -122,7 +122,15 @@ abstract class ChangeCommand extends PeerCommand {
 
     /** Points out cancelled successors, which may have waited for any earlier job of the series. */
     @Override
-    void changed(JsonNode retry) throws IOException {
+    void changed(JsonNode retry) {
+      try {
+        noteSuccessors(retry);
+      } catch (IOException _) {
+        // The retry exists, so the command must not fail because of this hint.
+      }
+    }
+
+    private void noteSuccessors(JsonNode retry) throws IOException {
       String dead = retry.path("retryOf").asString("");
       if (dead.isEmpty()) {
         return;
@@ -130,7 +138,7 @@ abstract class ChangeCommand extends PeerCommand {
       if (peer.call("GET", "/jobs?status=CANCELLED&retried=false&limit=1&after=" + dead)
           .path("items")
           .isEmpty()) {
-        changed(peer.call("GET", "/jobs/" + dead));
+        noteSuccessors(peer.call("GET", "/jobs/" + dead));
       } else {
         terminal.note(
             "The cancelled successors of %s were not retried. To retry them, and all other dead jobs: grapevine retry --dead"

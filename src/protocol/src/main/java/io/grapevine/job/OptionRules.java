@@ -79,12 +79,8 @@ public final class OptionRules {
       BiConsumer<JobOptionsBuilder, T> setter,
       InRetry inRetry,
       Set<ChildSource> sources) {
-    boolean differs(JobOptions one, JobOptions other) {
-      return !Objects.equals(getter.apply(one), getter.apply(other));
-    }
-
     boolean isSetIn(JobOptions options) {
-      return differs(options, JobOptions.DEFAULTS);
+      return !Objects.equals(getter.apply(options), getter.apply(JobOptions.DEFAULTS));
     }
 
     void copy(JobOptions from, JobOptionsBuilder to) {

@@ -69,7 +69,7 @@ public record Deletions(JobReader store, CoordinationService service) {
     }
     JobId latest = store.series().latest(job.id());
     return latest.equals(job.id())
-        ? "Another job still needs this one. Delete it when that job has ended."
+        ? "Another job or transaction still needs this job. Try again when that has ended."
         : "The job has been retried, and is deleted together with its latest retry, %s."
             .formatted(latest);
   }

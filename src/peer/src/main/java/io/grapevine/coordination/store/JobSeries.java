@@ -9,10 +9,7 @@ import java.util.Set;
  * together with its retries. Methods block on the store. Thread-safe.
  */
 public interface JobSeries {
-  /**
-   * Returns the latest job of the given job's series, which may be that job itself. The result is
-   * not necessarily stored.
-   */
+  /** Returns the latest stored job of the given job's series, or else the given job. */
   JobId latest(JobId job);
 
   /** Returns the number of retries in the job's series. */

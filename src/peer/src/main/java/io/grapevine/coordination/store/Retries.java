@@ -137,8 +137,12 @@ public record Retries(JobReader store, CoordinationService service) {
       if (met.contains(predecessor) && !isSource) {
         continue;
       }
-      JobId latest = store.series().latest(predecessor);
-      JobStatus status = store.find(latest).map(Job::status).orElse(null);
+      // The last stored member has a retry only if an earlier build has deleted that retry.
+      JobId last = store.series().latest(predecessor);
+      JobId latest = store.retriedBy(last).orElse(last);
+      // This reads the row, because the cache learns of a deletion only after its commit.
+      JobStatus status =
+          store.findAll(List.of(latest)).stream().findFirst().map(Job::status).orElse(null);
       if (!options.needsSuccessOf(predecessor)) {
         if (status != null && status != JobStatus.SUCCEEDED) {
           afterAny.add(latest);

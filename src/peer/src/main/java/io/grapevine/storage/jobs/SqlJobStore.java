@@ -62,6 +62,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -98,6 +99,8 @@ public final class SqlJobStore implements JobStore {
 
   /** How long a deletion waits for row locks, and for the update of a job's successors. */
   private static final Duration BUSY_TIMEOUT = Duration.ofSeconds(2);
+
+  private static final Duration BUSY_DELAY = Duration.ofMillis(20);
 
   /**
    * The idempotency keys that are being written. A second request with the same key waits here,
@@ -390,7 +393,10 @@ public final class SqlJobStore implements JobStore {
       JobRows.Deletion step = deleteSome(left);
       deleted.addAll(step.deleted());
       left = new ArrayList<>(step.left());
-      left.addAll(System.nanoTime() - deadline < 0 ? step.busy() : List.of());
+      if (!step.busy().isEmpty() && System.nanoTime() - deadline < 0) {
+        left.addAll(step.busy());
+        LockSupport.parkNanos(BUSY_DELAY.toNanos());
+      }
     }
     return deleted;
   }

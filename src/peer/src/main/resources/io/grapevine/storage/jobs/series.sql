@@ -4,8 +4,7 @@
 (SELECT series FROM ${schema}.jobs WHERE id = :id)
 
 -- name: latest
--- The last stored member has a retried_by only if an earlier build has deleted that retry.
-SELECT coalesce(retried_by, id) FROM ${schema}.jobs WHERE series = ${series_of} AND coalesce(kept_as, '') <> 'RETRIED'
+SELECT id FROM ${schema}.jobs WHERE series = ${series_of} AND coalesce(kept_as, '') <> 'RETRIED'
 
 -- name: count_retries
 SELECT count(*) FROM ${schema}.jobs WHERE series = ${series_of} AND kept_as = 'RETRIED'
