@@ -429,6 +429,18 @@ class ClientCommandsTest {
   }
 
   @Test
+  void retrySucceedsAlthoughTheSearchForSuccessorsFails() {
+    String retry = JOB.replaceFirst("0001$", "0002");
+    answer(500, Map.of());
+    answer("/api/v1/jobs/" + JOB, 200, _ -> Map.of("id", retry, "retryOf", JOB));
+
+    assertThat(run("retry ID")).isZero();
+
+    assertThat(calls.getLast()).endsWith("after=" + JOB);
+    assertThat(user.out()).contains(retry);
+  }
+
+  @Test
   void showNamesTheParentAndCountsTheChildren() {
     var children = Map.of("total", 9, "succeeded", 3, "failed", 2, "running", 1);
     answer(200, Map.of("id", JOB, "parent", "root", "children", children));

@@ -23,6 +23,7 @@ import io.grapevine.coordination.queue.StoredQueue.Wait;
 import io.grapevine.coordination.schedule.Cron;
 import io.grapevine.coordination.schedule.Schedule;
 import io.grapevine.coordination.schedule.ScheduleService;
+import io.grapevine.coordination.store.Deletions;
 import io.grapevine.coordination.store.JobQuery;
 import io.grapevine.coordination.store.JobStore;
 import io.grapevine.coordination.store.Retries;
@@ -1028,6 +1029,30 @@ abstract class ScheduledJobsContract {
     assertThat(requester.peer.delete(List.of(predecessor))).hasSize(1);
 
     assertNotRetried(successor, predecessor + ", which has been deleted");
+  }
+
+  @Test
+  void retryIsRefusedIfAnEarlierBuildDeletedTheRetryOfItsPredecessor() throws Exception {
+    JobId predecessor = cancelled(at(HOUR));
+    JobId successor = requester.submit(after(predecessor));
+    awaitEnd(successor, JobStatus.CANCELLED);
+    JobId stored = retry(predecessor);
+    cancel(stored);
+    JobId deleted = retry(stored);
+    cancel(deleted);
+    deleteBehindTheCache(deleted);
+    // The migration makes the last stored job the latest of its series, and keeps its retried_by.
+    String migrate = "UPDATE jobs SET kept_as = NULL WHERE id = ?";
+    requester
+        .database
+        .writer()
+        .submit(rows -> rows.add(TestSql.of(rows, migrate, (Object) Columns.id(stored))))
+        .join();
+
+    assertNotRetried(successor, deleted + ", which has been deleted");
+    assertThat(new Deletions(requester.store, requester.peer).delete(job(predecessor)))
+        .as("a refused deletion names the job that can be deleted")
+        .hasValueSatisfying(refusal -> assertThat(refusal).contains(stored.toString()));
   }
 
   @Test

@@ -6,6 +6,7 @@ import static io.grapevine.storage.jobs.StoredJobs.submitted;
 import static io.grapevine.testing.JobSamples.START;
 import static io.grapevine.testing.JobSamples.job;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.grapevine.job.Concurrency;
 import io.grapevine.job.Job;
@@ -26,6 +27,8 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -140,6 +143,32 @@ class PostgresLockedRowsTest {
   }
 
   @Test
+  void deletionWaitsForABriefLockOnAnEarlierJobOfItsSeries() throws Exception {
+    finishSeries();
+    finish(submitted(3), 3);
+    lock(1);
+
+    var deletion = CompletableFuture.supplyAsync(() -> store.delete(List.of(job(2), job(3))));
+    // The unrelated job disappears with the first transaction, which has found the series locked.
+    await().pollInterval(Duration.ofMillis(5)).until(() -> !jobs("TRUE").contains(job(3)));
+    operator.rollback();
+
+    assertThat(deletion.get(1, TimeUnit.MINUTES)).containsExactlyInAnyOrder(job(1), job(2), job(3));
+    assertThat(jobs("TRUE")).isEmpty();
+  }
+
+  @Test
+  void deletionKeepsTheWholeSeriesIfALockStays() throws Exception {
+    finishSeries();
+    lock(1);
+
+    var deletion = CompletableFuture.supplyAsync(() -> store.delete(List.of(job(2))));
+
+    assertThat(deletion.get(1, TimeUnit.MINUTES)).isEmpty();
+    assertThat(jobs("TRUE")).containsExactly(job(1), job(2));
+  }
+
+  @Test
   void arrivalThatSharesItsCommitWithAPassIsLeftForTheNextOne() {
     finish(submitted(1), 1);
     var entry = submitted(2, "ada", options -> options.afterAny(List.of(job(1))));
@@ -165,6 +194,12 @@ class PostgresLockedRowsTest {
   private void finish(JobEvent.Submitted job, int number) {
     store.admit(job, null, null).join();
     store.append(refused(number), null).join();
+  }
+
+  /** Stores the dead job 1 and its dead retry, job 2. */
+  private void finishSeries() {
+    finish(submitted(1), 1);
+    finish(submitted(2, "ada", options -> options.retryOf(job(1))), 2);
   }
 
   private void lock(int number) throws SQLException {
