@@ -95,6 +95,22 @@ def test_deletion_of_the_latest_job_deletes_its_series(tester):
     script.play(tester)
 
 
+def test_failed_series_with_a_cancelled_retry_is_retained_as_a_failure(tester):
+    """With --retention=count, this series must be deleted before newer failures. Random stories have too few of them."""
+    script = Script()
+    script.submit("old")
+    script.answer("reject", "old")
+    script.do("retry", "old")
+    script.do("cancel", "old'")
+    assert script.model.jobs["old'"].account == "FAILED"
+    for number in range(tester.options.lanes + 1):  # The limit of retention is the number of lanes.
+        script.submit(f"new{number}")
+        script.answer("reject", f"new{number}")
+    for name in "first", "second":  # A store in memory applies retention while these jobs expire.
+        script.submit(name, timeout=SHORT)
+    script.play(tester)
+
+
 def test_options_of_a_retry_reach_a_child_although_its_parent_had_them(tester):
     script = Script()
     script.submit("book")
