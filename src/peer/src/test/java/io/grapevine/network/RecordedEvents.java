@@ -55,6 +55,11 @@ final class RecordedEvents implements NetworkEvents {
   }
 
   @Override
+  public void localAttemptEvent(AttemptEvent event) {
+    schedulerEvent(event);
+  }
+
+  @Override
   public boolean hasLostFile(Digest digest, long size) {
     return areFilesLost;
   }

@@ -29,6 +29,9 @@ final class Network {
   /** The time that each byte of a large payload takes. */
   long nanosPerByte;
 
+  /** The longest additional delay between a peer and its own worker, as on a busy machine. */
+  long ownDelayMillis;
+
   private final Map<PeerId, SimulatedPeer> peers = new LinkedHashMap<>();
   private final Set<Set<Integer>> partitions = new LinkedHashSet<>();
 
@@ -87,7 +90,7 @@ final class Network {
 
   /** The first word on a stream, which opens it, and which nothing overtakes. */
   void open(WorkStream stream, Runnable arrival) {
-    stream.worker.latestArrival = world.now().plus(delay());
+    stream.worker.latestArrival = world.now().plus(delay(stream));
     world.after(
         Duration.between(world.now(), stream.worker.latestArrival),
         () -> {
@@ -160,22 +163,26 @@ final class Network {
     stream.requester.open = false;
   }
 
-  /** Nothing arrives any more; either end may notice, or not. */
+  /** Nothing arrives any more. Either end may fail to notice, unless both are in one process. */
   void breakUp(WorkStream stream) {
     if (stream.broken) {
       return;
     }
     stream.broken = true;
-    if (world.chance(BREAK_IS_NOTICED)) {
+    if (world.chance(BREAK_IS_NOTICED) || stream.isLocal()) {
       world.after(world.upTo(1_000), () -> noticeAtRequester(stream));
     }
-    if (world.chance(BREAK_IS_NOTICED)) {
+    if (world.chance(BREAK_IS_NOTICED) || stream.isLocal()) {
       world.after(world.upTo(1_000), () -> noticeAtWorker(stream));
     }
   }
 
   Duration delay() {
     return world.upTo(world.faults().delayMillis());
+  }
+
+  private Duration delay(WorkStream stream) {
+    return stream.isLocal() && ownDelayMillis > 0 ? world.upTo(ownDelayMillis) : delay();
   }
 
   private void deliver(
@@ -187,7 +194,7 @@ final class Network {
       breakUp(stream);
       return;
     }
-    Instant at = world.now().plus(delay());
+    Instant at = world.now().plus(delay(stream));
     to.latestArrival = at.isAfter(to.latestArrival) ? at : to.latestArrival;
     world.after(
         Duration.between(world.now(), to.latestArrival),

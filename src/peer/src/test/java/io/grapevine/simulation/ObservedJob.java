@@ -5,8 +5,10 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Outcome;
+import io.grapevine.limits.Comparables;
 import io.grapevine.scheduler.SchedulerConfig;
 import io.grapevine.scheduler.SchedulerEffect;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -42,6 +44,8 @@ final class ObservedJob {
   boolean resultLost;
 
   @Nullable Instant resumedAt;
+
+  Instant latestPayloadAt = Instant.MIN;
 
   /**
    * If the store holds up a resumption for seconds, the search for the worker begins anew, as after
@@ -90,8 +94,12 @@ final class ObservedJob {
   /** A requester that was restarted has a little more time, to ask for a result. */
   Instant latestEnd() {
     Instant back = resumedAt;
-    Instant asked = back == null ? Instant.MIN : back.plus(config.reconnect().grace());
+    Instant asked = back == null ? Instant.MIN : back.plus(longestSearch());
     return Collections.max(List.of(deadline, asked, searchEnd));
+  }
+
+  Duration longestSearch() {
+    return Comparables.max(config.reconnect().search(), config.reconnect().shortSearch());
   }
 
   /** Notes that an attempt is presented, and says whether it is for the first time. */

@@ -108,8 +108,10 @@ final class Safety {
     require(watched.outcome == null, "nothing is written after the outcome", event);
     watched.stored = true;
     if (event instanceof JobEvent.Resumed
-        && requester.clock().isAfter(event.at().plus(watched.config.reconnect().grace()))) {
-      watched.searchEnd = requester.clock().plus(watched.config.reconnect().limit());
+        && requester
+            .clock()
+            .isAfter(event.at().plus(watched.config.reconnect().sleepThreshold()))) {
+      watched.searchEnd = requester.clock().plus(watched.longestSearch());
     }
     if (event instanceof JobEvent.Awarded awarded) {
       require(
@@ -350,6 +352,7 @@ final class Safety {
       case SchedulerEffect.SendPayload(AttemptId attempt, var _) -> {
         watched.payloadsSent.add(attempt);
         require(watched.cancelledIn != requester.life(), "no cancelled job starts", attempt);
+        watched.latestPayloadAt = requester.clock();
         require(
             watched.awardsWritten.containsKey(attempt),
             "an award is durable before its payload leaves",

@@ -124,7 +124,7 @@ final class SimulatedWorker {
       case WorkerEffect.SendRefusal(PeerId requester, Refusal refusal) ->
           answer(requester, refusal);
       case WorkerEffect.ConfirmAward(Assignment assignment, boolean _) -> {
-        if (behaviour != Behaviour.MUTE) {
+        if (!ignores(assignment, Behaviour.MUTE)) {
           send(assignment, new AttemptEvent.AwardConfirmed(assignment.attempt()));
         }
       }
@@ -143,7 +143,7 @@ final class SimulatedWorker {
         }
       }
       case WorkerEffect.SendHeartbeat heartbeat -> {
-        if (behaviour != Behaviour.SILENT) {
+        if (!ignores(heartbeat.assignment(), Behaviour.SILENT)) {
           send(
               heartbeat.assignment(),
               new AttemptEvent.HeartbeatReceived(
@@ -172,6 +172,11 @@ final class SimulatedWorker {
       }
       case WorkerEffect.Report _ -> {}
     }
+  }
+
+  /** Whether the worker withholds messages in this way. It never does so from its own peer. */
+  private boolean ignores(Assignment assignment, Behaviour way) {
+    return behaviour == way && !holders.of(assignment).equals(peer.id());
   }
 
   /** The requester answers from its store. */
@@ -271,7 +276,7 @@ final class SimulatedWorker {
     // Even among short jobs a few are long, so that those behind them go back.
     boolean isShort = network.hasShortJobs && behaviour != Behaviour.SLOW && !world.chance(0.03);
     Duration needed = world.upTo(isShort ? 15 : longest);
-    boolean inTime = behaviour != Behaviour.SILENT && needed.compareTo(start.limit()) < 0;
+    boolean inTime = !ignores(assignment, Behaviour.SILENT) && needed.compareTo(start.limit()) < 0;
     later(inTime ? needed.dividedBy(2) : start.limit().dividedBy(2), progress(assignment));
     WorkerEvent ending = inTime ? ending(start, needed) : late(assignment);
     later(inTime ? needed : start.limit(), ending);
@@ -340,8 +345,10 @@ final class SimulatedWorker {
             Bytes.wrap(new byte[0]));
     Receipt stolen =
         JobSamples.receipt(attempt, holders.of(assignment), JobSamples.peer(999), result);
+    if (ignores(assignment, Behaviour.SILENT)) {
+      return;
+    }
     switch (behaviour) {
-      case SILENT -> {}
       case FORGER ->
           send(
               assignment,

@@ -3,6 +3,7 @@ package io.grapevine.simulation;
 import static io.grapevine.simulation.Safety.require;
 import static io.grapevine.testing.JobSamples.ECHO;
 
+import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.JobId;
@@ -17,6 +18,7 @@ import io.grapevine.job.selection.Load;
 import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.job.selection.SelectionPolicy;
+import io.grapevine.libp2p.discovery.Discovery;
 import io.grapevine.scheduler.ReconnectPolicy;
 import io.grapevine.scheduler.SchedulerConfig;
 import io.grapevine.scheduler.SchedulerEvent;
@@ -37,6 +39,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One world, drawn from a seed. For a quarter of a minute jobs are submitted while everything goes
@@ -62,6 +65,9 @@ final class Simulation {
 
   /** Time in which jobs end that are past theirs when a store works again. */
   private static final Duration RECOVERY = Duration.ofSeconds(8);
+
+  /** Time in which all jobs end after the storm. A search for a worker outlasts every timeout. */
+  private static final Duration SETTLING = ReconnectPolicy.defaults().search().plus(RECOVERY);
 
   /**
    * The longest wait beside a free slot. Five seconds allow for a look at the store, a turn to ask
@@ -142,6 +148,19 @@ final class Simulation {
     return explained(seed, Simulation::failRequesters);
   }
 
+  /**
+   * Runs a world whose requester is off for a while, and whose workers then take long to dial it
+   * again. Every job that was running must succeed in that run.
+   */
+  static Safety runWithLateWorkers(long seed) {
+    return explained(seed, Simulation::reconnectLate);
+  }
+
+  /** Runs a single peer on a busy machine. Every job must succeed, and run exactly once. */
+  static Safety runOnBusyMachine(long seed) {
+    return explained(seed, Simulation::delayOwnWorker);
+  }
+
   /** Runs a world whose only faults are full disks. Every job must succeed in its first attempt. */
   static Safety runWithSickMachines(long seed) {
     return explained(seed, Simulation::sickenMachines);
@@ -201,7 +220,7 @@ final class Simulation {
     world.after(Duration.ofMillis(100), this::misfortune);
     world.runFor(STORM);
     heal();
-    world.runFor(LONGEST_TIMEOUT.plus(slack));
+    world.runFor(SETTLING.plus(slack));
     requireEverythingIsOver();
     if (second.defect == Defect.NO_DECODER) {
       // The probe could be its trial job.
@@ -261,17 +280,10 @@ final class Simulation {
     SimulatedStore shared = new SimulatedStore(world, safety);
     for (int number = 1; number <= 5; number++) {
       boolean isRequester = number > 2;
-      SimulatedStore store = isRequester ? shared : new SimulatedStore(world, safety);
-      WorkerConfig worker =
-          Settings.worker(isRequester ? Map.of(RARE, 1) : Map.of(ECHO, 2)).config();
-      SchedulerConfig config = Settings.scheduler(JobSamples.peer(number));
-      SimulatedPeer peer =
-          new SimulatedPeer(
-              number, Behaviour.HONEST, worker, config, store, world, network, safety);
-      store.share(peer);
-      network.add(peer);
       if (isRequester) {
-        requesters.add(peer);
+        requesters.add(addPeer(number, RARE, shared));
+      } else {
+        addPeer(number, ECHO, ownStore());
       }
     }
     for (int count = 0; count < 30; count++) {
@@ -285,17 +297,104 @@ final class Simulation {
       world.after(world.upTo(10_000), () -> failRequester(anyRequester()));
     }
     world.runFor(PROBE_TIME);
+    safety.jobs().values().stream()
+        .filter(it -> it.stored)
+        .forEach(it -> requireOneRun(it, "a fault of a requester alone repeats no attempt"));
+    return safety;
+  }
+
+  private Safety reconnectLate() {
+    world.turn(FaultRates.calm());
+    SimulatedStore shared = new SimulatedStore(world, safety);
+    List<SimulatedPeer> workers =
+        List.of(addPeer(1, ECHO, ownStore()), addPeer(2, ECHO, ownStore()));
+    SimulatedPeer first = addPeer(3, RARE, shared);
+    requesters.add(first);
+    boolean hasHeir = random.nextBoolean();
+    if (hasHeir) {
+      requesters.add(addPeer(4, RARE, shared));
+    }
+    for (int count = 0; count < 8; count++) {
+      Duration timeout = random.nextBoolean() ? STORM : Duration.ofHours(1);
+      submitSound(first, timeout, random.nextBoolean() ? STORM : null);
+    }
+    world.runFor(world.between(100, 1_500));
+    Duration away = world.upTo(120_000);
+    Duration apart =
+        (hasHeir ? Duration.ZERO : away).plus(world.upTo(Discovery.MAX_DIAL_INTERVAL.toMillis()));
+    requesters.forEach(peer -> workers.forEach(worker -> network.part(peer, worker, apart)));
+    die(first, away, true);
+    world.runFor(Duration.ofMillis(100));
+    List<ObservedJob> running =
+        safety.jobs().values().stream().filter(it -> it.runs > 0 && it.requester == first).toList();
+    world.runFor(Duration.ofMinutes(10));
+    running.forEach(it -> requireOneRun(it, "a requester waits until its workers dial it again"));
     for (ObservedJob watched : safety.jobs().values()) {
       require(
-          !watched.stored
-              || (watched.runs == 1
-                  && watched.outcome != null
-                  && watched.outcome.status() == JobStatus.SUCCEEDED),
-          "a fault of a requester alone repeats no attempt and fails no job",
-          watched.runs,
+          watched.latestPayloadAt.isBefore(watched.deadline.plus(slack)),
+          "no job starts after its timeout",
           watched.job);
     }
     return safety;
+  }
+
+  private Safety delayOwnWorker() {
+    world.turn(FaultRates.calm());
+    network.ownDelayMillis = random.nextLong(1_000, 20_000);
+    SimulatedPeer peer = addPeer(1, ECHO, ownStore());
+    for (int count = 0; count < 8; count++) {
+      submitSound(peer, Duration.ofHours(1), random.nextBoolean() ? Duration.ofMinutes(10) : null);
+    }
+    world.runFor(Duration.ofHours(1));
+    safety.jobs().values().forEach(it -> requireOneRun(it, "a peer waits for its own worker"));
+    require(
+        Set.of(AttemptEnd.SUCCEEDED, AttemptEnd.DECLINED, AttemptEnd.NOT_BEGUN)
+            .containsAll(safety.ends().keySet()),
+        "a peer never gives up on its own worker",
+        safety.ends());
+    return safety;
+  }
+
+  private SimulatedStore ownStore() {
+    return new SimulatedStore(world, safety);
+  }
+
+  /** Adds an honest peer with two slots and the usual settings. */
+  private SimulatedPeer addPeer(int number, WorkType type, SimulatedStore store) {
+    WorkerConfig worker =
+        Settings.worker(Map.of(type, 2))
+            .resultRetention(Duration.ofHours(1))
+            .maxResults(100)
+            .config();
+    SchedulerConfig config = Settings.scheduler(JobSamples.peer(number));
+    SimulatedPeer peer =
+        new SimulatedPeer(number, Behaviour.HONEST, worker, config, store, world, network, safety);
+    store.share(peer);
+    network.add(peer);
+    return peer;
+  }
+
+  /** Submits a job with any delivery and few attempts, unless its input would be bad. */
+  private void submitSound(
+      SimulatedPeer requester, Duration timeout, @Nullable Duration attemptTimeout) {
+    Delivery delivery = random.nextInt(4) == 0 ? Delivery.AT_MOST_ONCE : Delivery.AT_LEAST_ONCE;
+    JobSpec plain = spec(ECHO, timeout, 1 + random.nextInt(3), delivery);
+    JobOptions options = plain.options().toBuilder().attemptTimeout(attemptTimeout).build();
+    if (!isPoison(plain.id())) {
+      requester
+          .requester()
+          .submit(new JobSpec(plain.id(), ECHO, plain.payload(), options, null, "ada"));
+    }
+  }
+
+  private static void requireOneRun(ObservedJob watched, String rule) {
+    require(
+        watched.runs == 1
+            && watched.outcome != null
+            && watched.outcome.status() == JobStatus.SUCCEEDED,
+        rule,
+        watched.runs,
+        watched.job);
   }
 
   private Safety sickenMachines() {
@@ -303,15 +402,7 @@ final class Simulation {
     network.hasShortJobs = random.nextBoolean();
     Duration timeout = Duration.ofHours(1);
     for (int number = 1 + random.nextInt(3); number > 0; number--) {
-      SimulatedStore store = new SimulatedStore(world, safety);
-      WorkerConfig worker =
-          Settings.worker(Map.of(ECHO, 2)).resultRetention(timeout).maxResults(100).config();
-      SchedulerConfig config = Settings.scheduler(JobSamples.peer(number));
-      SimulatedPeer peer =
-          new SimulatedPeer(
-              number, Behaviour.HONEST, worker, config, store, world, network, safety);
-      store.share(peer);
-      network.add(peer);
+      SimulatedPeer peer = addPeer(number, ECHO, ownStore());
       requesters.add(peer);
       sicken(peer, 3_000, 600_000);
     }
@@ -489,6 +580,7 @@ final class Simulation {
   private ReconnectPolicy anyReattachment() {
     Duration pause = world.between(10, 500);
     return new ReconnectPolicy(
+        world.between(100, 30_000),
         world.between(100, 5_000),
         world.between(50, 2_000),
         pause,
@@ -704,7 +796,7 @@ final class Simulation {
       if (watched.isPromised()) {
         Instant endedAt = watched.endedAt;
         Instant latest = watched.latestEnd().plus(slack);
-        Instant healed = watched.requester.clock().minus(LONGEST_TIMEOUT).minus(slack);
+        Instant healed = watched.requester.clock().minus(SETTLING).minus(slack);
         require(
             endedAt != null
                 && (!endedAt.isAfter(latest)

@@ -59,6 +59,18 @@ class SimulationTest {
 
   @Test
   @Tag("quick")
+  void restartedRequesterWaitsForWorkersThatDialItLate() {
+    Randomised.runs(WORLDS / 10).check(random -> Simulation.runWithLateWorkers(random.nextLong()));
+  }
+
+  @Test
+  @Tag("quick")
+  void slowOwnWorkerRunsEachJobOnce() {
+    Randomised.runs(WORLDS / 10).check(random -> Simulation.runOnBusyMachine(random.nextLong()));
+  }
+
+  @Test
+  @Tag("quick")
   void sickMachinesDelayJobsAndCostNoAttempt() {
     Randomised.runs(WORLDS / 10).check(random -> Simulation.runWithSickMachines(random.nextLong()));
   }

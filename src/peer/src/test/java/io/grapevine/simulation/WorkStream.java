@@ -46,4 +46,8 @@ final class WorkStream {
     this.requester = new End(requester);
     this.worker = new End(worker);
   }
+
+  boolean isLocal() {
+    return requester.peer == worker.peer;
+  }
 }

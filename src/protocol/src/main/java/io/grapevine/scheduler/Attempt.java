@@ -28,6 +28,9 @@ final class Attempt {
    */
   final PeerId awardedBy;
 
+  /** Whether the worker is in this process. It may then be slow, but it cannot be out of reach. */
+  final boolean isLocal;
+
   final AwardToken token;
   final Instant awardedAt;
 
@@ -63,6 +66,9 @@ final class Attempt {
 
   /** When the requester stops trying to reconnect to a lost worker. */
   Instant giveUpAt = Instant.MAX;
+
+  /** Until when the job outlasts its timeout, so that a resuming requester can fetch the result. */
+  Instant searchEnd = Instant.MIN;
 
   /** Whether the worker has been unreachable for long enough that the job may be reassigned. */
   boolean isOverdue;
@@ -131,11 +137,12 @@ final class Attempt {
     OVER
   }
 
-  Attempt(JobEvent.Awarded award, PeerId awardedBy) {
+  Attempt(JobEvent.Awarded award, PeerId awardedBy, PeerId self) {
     this.id = award.attempt();
     this.worker = award.worker();
     this.slot = new Slot(award.reservation(), award.slot());
     this.awardedBy = awardedBy;
+    this.isLocal = worker.equals(self);
     this.token = award.token();
     this.awardedAt = award.at();
     this.isHeld = award.held();
@@ -175,7 +182,7 @@ final class Attempt {
 
   /** The earliest timeout that applies in the current phase. */
   Instant timer() {
-    return phase == Phase.RUNNING ? dueAt : min(dueAt, giveUpAt);
+    return phase == Phase.LOST ? min(dueAt, giveUpAt) : dueAt;
   }
 
   /**

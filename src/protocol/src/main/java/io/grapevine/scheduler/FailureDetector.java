@@ -10,6 +10,7 @@ import io.grapevine.job.Contact;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.Attempt.Phase;
 import java.time.Duration;
 import java.time.Instant;
@@ -44,6 +45,9 @@ import java.util.function.Supplier;
  *
  * <p>A job that may not be started again cannot fail over. It waits at least a minute for its
  * worker, and then fails.
+ *
+ * <p>The worker of this process is never silent, however busy the machine is. It has no lease, and
+ * only the timeouts of the attempt and of the job limit the wait for its answer to an award.
  */
 final class FailureDetector {
   /** The maximum time spent redialling the worker of an at-most-once job after a restart. */
@@ -51,6 +55,9 @@ final class FailureDetector {
 
   /** The minimum silence timeout for a job that may not be started again. */
   private static final Duration MIN_LAST_START_TIMEOUT = Duration.ofMinutes(1);
+
+  /** The time limit in an award that is resent after the job's timeout. It must be positive. */
+  private static final Duration MIN_WORK_TIME = Duration.ofMillis(1);
 
   /** A worker may be silent for the attempt's elapsed run time divided by this value. */
   private static final int RUN_TIME_DIVISOR = 10;
@@ -93,7 +100,7 @@ final class FailureDetector {
 
   /**
    * @param clock supplies the time of the event that the scheduler is handling
-   * @param deadline supplies the job's deadline, which limits every wait
+   * @param deadline supplies the job's deadline, which limits every wait except a {@link #search}
    * @param mayStartAgain tests whether the job could be started again if its open attempt were lost
    */
   FailureDetector(
@@ -123,10 +130,11 @@ final class FailureDetector {
    * @param waiting the number of other jobs for which this worker could reserve more slots
    */
   void dial(Attempt attempt, int waiting) {
-    attempt.dueAt = min(atMostIn(config.dialTimeout()), attempt.giveUpAt);
+    attempt.dueAt = min(answerDue(attempt), expiry(attempt));
     Duration limit = spec.options().attemptTimeout();
+    Duration timeLeft = max(Duration.between(now(), deadline.get()), MIN_WORK_TIME);
     // The worker enforces this limit itself, even if no message reaches it.
-    Duration workTime = limit == null ? timeLeft() : min(limit, timeLeft());
+    Duration workTime = limit == null ? timeLeft : min(limit, timeLeft);
     var award =
         new SchedulerEffect.Dial(
             spec,
@@ -145,6 +153,13 @@ final class FailureDetector {
     } else {
       writeAhead.whileOpen(attempt, () -> writeAhead.send(award));
     }
+  }
+
+  private Instant answerDue(Attempt attempt) {
+    Instant usual = now().plus(config.dialTimeout());
+    return attempt.isLocal
+        ? max(max(usual, attempt.searchEnd), timeoutOf(attempt))
+        : min(usual, attempt.giveUpAt);
   }
 
   /**
@@ -189,7 +204,8 @@ final class FailureDetector {
     // The attempt timeout limits the wait for a silent worker, but a responsive worker always gets
     // a full lease.
     Instant latest = max(timeoutOf(attempt), now().plus(config.lease()));
-    attempt.dueAt = min(now().plus(silenceTimeout(attempt)), latest);
+    attempt.dueAt =
+        attempt.isLocal ? expiry(attempt) : min(now().plus(silenceTimeout(attempt)), latest);
   }
 
   /**
@@ -237,7 +253,7 @@ final class FailureDetector {
   }
 
   private Instant silentAt(Attempt attempt) {
-    return attempt.heardAt.equals(Instant.MAX)
+    return attempt.isLocal || attempt.heardAt.equals(Instant.MAX)
         ? Instant.MAX
         : attempt.heardAt.plusNanos(config.lease().toNanos() * LEASES_UNTIL_SILENT);
   }
@@ -273,7 +289,12 @@ final class FailureDetector {
   /** Handles the expiry of {@link Attempt#timer}. */
   Optional<Loss> timeUp(Attempt attempt) {
     return switch (attempt.phase) {
-      case DIALING -> dialFailed(attempt, silentFor(config.dialTimeout()));
+      case DIALING ->
+          dialFailed(
+              attempt,
+              attempt.isLocal
+                  ? "no answer within the attemptTimeout"
+                  : silentFor(config.dialTimeout()));
       case RUNNING -> late(attempt);
       case REDIALING -> dialLater(attempt, "no answer");
       case LOST -> dialAgain(attempt);
@@ -297,7 +318,9 @@ final class FailureDetector {
    * silent.
    */
   Optional<Loss> lossIfOutOfTouch(Attempt attempt) {
-    if (attempt.phase == Phase.RUNNING && isPast(heardAt.plus(config.lease()))) {
+    if (attempt.phase == Phase.RUNNING
+        && !attempt.isLocal
+        && isPast(heardAt.plus(config.lease()))) {
       String silence = silentFor(Duration.between(heardAt, now()));
       return Optional.of(new Loss(attempt, AttemptEnd.HEARTBEATS_MISSED, silence, true));
     }
@@ -393,33 +416,30 @@ final class FailureDetector {
 
   /** Whether this machine was suspended, as shown by a timer that is several seconds late. */
   boolean wasAsleep() {
-    Duration late = config.reconnect().grace();
-    return attempts.has(
-            each -> each.isOpen() && isPast(min(each.timer(), deadline.get()).plus(late)))
+    Duration late = config.reconnect().sleepThreshold();
+    return attempts.has(each -> each.isOpen() && isPast(min(each.timer(), expiry(each)).plus(late)))
         && !attempts.has(each -> each.phase == Phase.DIALING);
   }
 
   /**
-   * Starts redialling the worker of an open attempt after this requester has restarted or woken
-   * from sleep.
+   * Starts redialling the worker of an open attempt after a restart, sleep or take-over. The search
+   * outlasts the timeouts of the attempt and of the job, since the work may have finished in time.
    *
+   * @param former the requester that had the job until now
    * @param cause why contact was lost, for the history if the worker is not found
    */
-  Optional<Loss> search(Attempt attempt, String cause) {
+  Optional<Loss> search(Attempt attempt, PeerId former, String cause) {
     if (attempt.contact == Contact.HEARD || attempt.isResultWaiting) {
       // Do not count the requester's own downtime as silence of the worker.
       attempt.heardAt = now();
     }
     ReconnectPolicy policy = config.reconnect();
-    Duration search =
-        isAtMostOnce()
-            ? max(policy.limit(), min(timeLeft().minus(policy.grace()), MAX_SEARCH))
-            : policy.limit();
+    attempt.searchEnd =
+        now().plus(attempt.worker.equals(former) ? policy.shortSearch() : policy.search());
     attempt.reconnects = 0;
-    // Dial even if the attempt has timed out, since it may have finished in time.
-    Instant until =
-        max(atMostIn(search), min(atMostIn(silenceTimeout(attempt)), timeoutOf(attempt)));
-    attempt.lost(until, AttemptEnd.CONNECTION_LOST, cause);
+    Instant usual = min(atMostIn(silenceTimeout(attempt)), timeoutOf(attempt));
+    Instant until = isAtMostOnce() ? max(usual, atMostIn(MAX_SEARCH)) : usual;
+    attempt.lost(max(until, attempt.searchEnd), AttemptEnd.CONNECTION_LOST, cause);
     return dialAgain(attempt);
   }
 
@@ -435,8 +455,9 @@ final class FailureDetector {
     return !now().isBefore(instant);
   }
 
-  private Duration timeLeft() {
-    return Duration.between(now(), deadline.get());
+  /** When the job expires while this attempt is open. */
+  Instant expiry(Attempt attempt) {
+    return max(deadline.get(), attempt.searchEnd);
   }
 
   /** The instant after this delay, or the deadline if that is earlier. */

@@ -41,6 +41,9 @@ final class OpenAttempt {
   final Assignment assignment;
   final Reservation bid;
 
+  /** Whether the requester is in this process, so that a late payload is no sign of a fault. */
+  private final boolean isLocal;
+
   /** The client that submitted the job; null if the award does not identify one. */
   final @Nullable Client submitter;
 
@@ -63,8 +66,9 @@ final class OpenAttempt {
 
   private Instant heardAt = Instant.EPOCH;
 
-  OpenAttempt(Assignment assignment, Reservation bid, @Nullable Client submitter) {
+  OpenAttempt(Assignment assignment, Reservation bid, @Nullable Client submitter, boolean isLocal) {
     this.assignment = assignment;
+    this.isLocal = isLocal;
     this.bid = bid;
 
     this.submitter = submitter;
@@ -92,7 +96,8 @@ final class OpenAttempt {
 
   /** When the wait for the payload ends, or a heartbeat or check is due. */
   Instant nextDeadline() {
-    Duration silence = isRunning() ? lease.dividedBy(HEARTBEATS_PER_LEASE) : lease;
+    Duration payloadWait = isLocal ? MAX_LEASE : lease;
+    Duration silence = isRunning() ? lease.dividedBy(HEARTBEATS_PER_LEASE) : payloadWait;
     Instant next = heardAt.plus(progress == null ? silence : min(silence, PROGRESS_INTERVAL));
     return isConnected ? next : heardAt.plus(CHECK_INTERVAL);
   }

@@ -311,7 +311,8 @@ public final class Worker {
 
     String name = award.submitter();
     Client submitter = name == null ? null : new Client(name, assignment.requester());
-    OpenAttempt attempt = new OpenAttempt(assignment, bid, submitter);
+    OpenAttempt attempt =
+        new OpenAttempt(assignment, bid, submitter, assignment.requester().equals(context.self));
     attempt.awaited = award;
     attempt.largePayloadSize = award.payloadSize() > Bytes.MAX_PIECE ? award.payloadSize() : 0;
     context.payloadBytes += attempt.largePayloadSize;

@@ -73,16 +73,18 @@ class AttemptRecoveryTest {
   @Test
   void finishedResultIsAcceptedAfterTheDeadline() {
     JobFixture fixture = JobFixture.running().restarted(Duration.ofHours(1));
-    assertThat(fixture.attempts.nextDeadline()).contains(fixture.now.plusSeconds(2));
     fixture.now = fixture.now.plusMillis(500);
     assertThat(fixture.confirmed(1).result(1, 1).outcome().status()).isEqualTo(JobStatus.SUCCEEDED);
   }
 
   @Test
-  void jobExpiresAfterTheGrace() {
+  void jobWhoseHandlerOverrunsItsTimeoutExpiresWithTheSearch() {
     JobFixture fixture = JobFixture.running().restarted(Duration.ofHours(1)).confirmed(1);
-    assertThat(fixture.after(Duration.ofSeconds(2)).outcome().status())
-        .isEqualTo(JobStatus.EXPIRED);
+    while (!fixture.attempts.isOver()) {
+      fixture.heartbeat(1).after(SOON);
+    }
+    assertThat(fixture.outcome().status()).isEqualTo(JobStatus.EXPIRED);
+    assertThat(Duration.between(START, fixture.now)).isEqualTo(Duration.ofMinutes(61));
   }
 
   @Test
@@ -93,10 +95,10 @@ class AttemptRecoveryTest {
 
   @Test
   void timeBeforeTheRestartCounts() {
-    JobFixture fixture = JobFixture.running().restarted(Duration.ofSeconds(50)).confirmed(1);
-    while (!fixture.attempts.isOver()) {
-      fixture.heartbeat(1).after(SOON);
-    }
+    Duration away = Duration.ofSeconds(50);
+    JobFixture fixture = JobFixture.running().restarted(away);
+    assertThat(fixture.dial().timeLeft()).isEqualTo(fixture.spec.timeout().minus(away));
+    fixture.declined(1, DeclineReason.NO_BID).during(Duration.ofHours(1));
     assertThat(Duration.between(START, fixture.now)).isEqualTo(fixture.spec.timeout());
   }
 
@@ -132,27 +134,29 @@ class AttemptRecoveryTest {
   }
 
   @Test
-  void unreachableWorkerIsDialledForTenSecondsBeforeTheJobMayMove() {
-    JobFixture fixture = JobFixture.running().restarted(SOON).untilPatienceEnds();
+  void unreachableWorkerIsDialledForAMinuteBeforeTheJobMayMove() {
+    JobFixture fixture = JobFixture.running().restarted(Duration.ZERO).untilPatienceEnds();
     assertThat(fixture.story())
         .filteredOn("dial #1 worker 1"::equals)
-        .as("after 0, 250, 750, 1750, 3750, 5750, 7750, 9750 ms")
-        .hasSize(8);
-    assertThat(Duration.between(START.plus(SOON), fixture.now)).isLessThan(Duration.ofSeconds(10));
+        .as("after 0, 250, 750 and 1750 ms, and then every two seconds")
+        .hasSize(33);
+    assertThat(Duration.between(START, fixture.now)).isEqualTo(Duration.ofMillis(59_750));
     assertThat(fixture.award(2).lines()).startsWith("ended #1 CONNECTION_LOST");
   }
 
   @Test
-  void atMostOnceJobIsSearchedForAlmostAllOfItsTime() {
-    JobFixture fixture = JobFixture.of(3, Delivery.AT_MOST_ONCE).award(1).restarted(SOON);
+  void atMostOnceJobIsSearchedForAllOfItsTime() {
+    JobSpec usual = JobSamples.spec(1, 3, Delivery.AT_MOST_ONCE);
+    var options = usual.options().toBuilder().timeout(Duration.ofMinutes(5)).build();
+    JobSpec spec = new JobSpec(usual.id(), usual.type(), usual.payload(), options, null, "ada");
+    JobFixture fixture = JobFixture.of(spec).award(1).restarted(SOON);
     while (!fixture.attempts.isOver()) {
       fixture.whenDue();
     }
     assertThat(fixture.failure().code())
         .as("the start may be lost")
         .isEqualTo(FailureCode.POSSIBLY_STARTED);
-    assertThat(Duration.between(START, fixture.now))
-        .isBetween(fixture.spec.timeout().minusSeconds(5), fixture.spec.timeout());
+    assertThat(Duration.between(START, fixture.now)).isEqualTo(spec.timeout());
   }
 
   @Test

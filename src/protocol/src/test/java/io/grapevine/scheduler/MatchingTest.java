@@ -327,7 +327,7 @@ class MatchingTest {
             List.of(),
             false,
             null);
-    Attempt attempt = new Attempt(award, SchedulerFixture.SELF);
+    Attempt attempt = new Attempt(award, SchedulerFixture.SELF, SchedulerFixture.SELF);
     registry.started(peer(worker), token, now);
     registry.worker(peer(worker)).sent(token);
     return attempt;

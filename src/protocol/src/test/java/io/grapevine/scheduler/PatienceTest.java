@@ -1,5 +1,6 @@
 package io.grapevine.scheduler;
 
+import static io.grapevine.scheduler.JobFixture.REQUESTER;
 import static io.grapevine.testing.JobSamples.ECHO;
 import static io.grapevine.testing.JobSamples.START;
 import static io.grapevine.testing.JobSamples.peer;
@@ -7,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.Delivery;
+import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobOptionsBuilder;
@@ -14,6 +16,7 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.StartBudget;
 import io.grapevine.job.message.DeclineReason;
+import io.grapevine.libp2p.discovery.Discovery;
 import io.grapevine.scheduler.SchedulerFixture.Machine;
 import io.grapevine.testing.JobSamples;
 import java.time.Duration;
@@ -210,11 +213,128 @@ class PatienceTest {
   }
 
   @Test
-  void searchForAnAttemptWhoseTimeIsOverIsShort() {
+  void searchOutlastsTheTimeoutOfTheAttempt() {
     JobFixture job = running(options().attemptTimeout(MINUTE)).restarted(HOUR);
 
-    assertThat(patienceLeft(job)).isEqualTo(job.config.reconnect().limit());
+    assertThat(patienceLeft(job)).isEqualTo(MINUTE);
     assertThat(job.isWaiting()).isTrue();
+  }
+
+  @Test
+  void searchOutlastsThePauseBetweenTheDialsOfAWorker() {
+    JobFixture job = running(options()).restarted(Duration.ZERO);
+    // The requester's own dial may have just begun to fail when the worker connects.
+    Duration oneRound = job.config.dialTimeout().plus(job.config.reconnect().maxDelay());
+
+    assertThat(patienceLeft(job)).isGreaterThan(Discovery.MAX_DIAL_INTERVAL.plus(oneRound));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void searchOutlastsTheTimeoutOfTheJob(boolean wasAsleep) {
+    JobFixture running = running(options().timeout(MINUTE));
+    JobFixture job = wasAsleep ? running.after(HOUR) : running.restarted(HOUR);
+
+    assertCarriesOn(job.during(MINUTE.minus(SECOND)));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"AT_LEAST_ONCE, DEADLINE_EXCEEDED", "AT_MOST_ONCE, POSSIBLY_STARTED"})
+  void jobPastItsTimeoutEndsWithTheSearch(Delivery delivery, FailureCode code) {
+    JobFixture job = running(options().timeout(MINUTE).delivery(delivery)).restarted(HOUR);
+
+    assertThat(patienceLeft(job)).isEqualTo(MINUTE);
+    assertThat(job.failure().code()).isEqualTo(code);
+  }
+
+  @Test
+  void jobPastItsTimeoutExpiresAtOnceIfItsWorkerHasLostIt() {
+    JobFixture job = running(options().timeout(MINUTE)).restarted(HOUR);
+
+    assertThat(job.declined(1, DeclineReason.NO_BID).outcome().status())
+        .isEqualTo(JobStatus.EXPIRED);
+  }
+
+  @Test
+  void jobPastItsTimeoutSendsNoPayload() {
+    JobFixture job = JobFixture.of(spec(options().timeout(MINUTE))).award(1).restarted(HOUR);
+
+    assertThat(job.confirmed(1).story()).noneMatch(line -> line.contains("payload"));
+    assertThat(job.dial().timeLeft()).isPositive();
+  }
+
+  @Test
+  void atMostOnceJobThatTimesOutAtItsWorkerDuringASearchExpires() {
+    JobOptionsBuilder options =
+        options().timeout(STALL).attemptTimeout(HOUR).delivery(Delivery.AT_MOST_ONCE);
+    JobFixture job = work(running(options).restarted(Duration.ZERO).confirmed(1), STALL);
+
+    job.workFailed(1, Failure.timedOut(STALL), true);
+
+    assertThat(job.outcome().status()).isEqualTo(JobStatus.EXPIRED);
+  }
+
+  @Test
+  void searchDoesNotExtendTheTimeoutForTheNextAttempt() {
+    JobFixture job = running(options().timeout(STALL)).restarted(Duration.ZERO);
+
+    job.declined(1, DeclineReason.NO_BID).award(2).confirmed(2).during(HOUR);
+
+    assertThat(job.now).isEqualTo(START.plus(STALL));
+    assertThat(job.outcome().status()).isEqualTo(JobStatus.EXPIRED);
+  }
+
+  @Test
+  void searchForTheWorkerOfADeadRequesterIsShort() {
+    JobFixture first = local(options().attemptTimeout(MINUTE)).confirmed(1);
+    JobFixture job = first.resumed(first.history(), 7, HOUR).during(MINUTE);
+
+    assertThat(job.history())
+        .filteredOn(JobEvent.AttemptEnded.class::isInstance)
+        .extracting(JobEvent::at)
+        .containsExactly(START.plus(HOUR).plusSeconds(10));
+  }
+
+  // The requester's own worker
+
+  @Test
+  void ownWorkerHasNoDialTimeoutAndNoLease() {
+    JobFixture job = local(options()).after(HOUR).confirmed(1).after(HOUR);
+
+    assertThat(job.history()).noneMatch(JobEvent.ContactChanged.class::isInstance);
+    assertThat(job.story()).filteredOn(line -> line.startsWith("dial")).hasSize(1);
+    assertThat(job.result(1, REQUESTER).outcome().status()).isEqualTo(JobStatus.SUCCEEDED);
+  }
+
+  @Test
+  void ownWorkerMayAnswerLateAfterARestart() {
+    JobFixture job = local(options()).confirmed(1).restarted(SECOND).after(HOUR);
+
+    assertThat(job.wantsSlot()).isFalse();
+    assertThat(job.result(1, REQUESTER).outcome().status()).isEqualTo(JobStatus.SUCCEEDED);
+  }
+
+  @Test
+  void unansweredAwardOfTheOwnWorkerEndsAtTheTimeoutOfTheAttempt() {
+    JobFixture job = local(options().attemptTimeout(WORK)).whenDue();
+
+    assertThat(job.now).isEqualTo(START.plus(WORK));
+    assertThat(job.lines()).contains("ended #1 DIAL_FAILED", "abandon #1");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void atMostOnceJobAtTheOwnWorkerExpiresAtItsTimeout(boolean isConfirmed) {
+    JobFixture job = local(options().delivery(Delivery.AT_MOST_ONCE));
+
+    (isConfirmed ? job.confirmed(1) : job).whenDue();
+
+    assertThat(job.now).isEqualTo(START.plus(DAY));
+    assertThat(job.outcome().status()).isEqualTo(JobStatus.EXPIRED);
+  }
+
+  private static JobFixture local(JobOptionsBuilder options) {
+    return JobFixture.of(spec(options)).award(REQUESTER);
   }
 
   @Test

@@ -162,6 +162,14 @@ class WorkerAwardTest {
   }
 
   @Test
+  void payloadOfTheOwnRequesterMayTakeLongerThanTheLease() {
+    WorkerFixture fixture = WorkerFixture.withSlots(1).offer(1, 1).award(1, 1, 1, ECHO, 0);
+    fixture.after(LEASE.multipliedBy(2));
+    fixture.send(new WorkerEvent.PayloadReceived(fixture.assignment(1, 1, 1), PAYLOAD));
+    assertThat(fixture.only(WorkerEffect.StartRun.class).payload()).isEqualTo(PAYLOAD);
+  }
+
+  @Test
   void wrongPayloadFreesTheSlot() {
     WorkerFixture fixture = WorkerFixture.withSlots(1).offer(1).award(1);
     assertThat(fixture.payload(1, 1, content("Payload")).lines())

@@ -12,7 +12,6 @@ import io.grapevine.job.WorkType;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.Randomised;
 import io.grapevine.testing.Settings;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -56,7 +55,7 @@ class WorkerRandomTest {
     fixture.after(WorkerFixture.TIME_LEFT);
     Failure interrupted = Failure.transientFailure(FailureCode.CANCELLED, "interrupted");
     started.forEach(run -> fixture.send(new WorkerEvent.RunFailed(run, interrupted)));
-    fixture.after(Duration.ofSeconds(10));
+    fixture.after(OpenAttempt.MAX_LEASE);
     assertThat(fixture.runs()).isZero();
     assertThat(fixture.held()).isZero();
     int timers = 0;

@@ -58,6 +58,10 @@ public final class Discovery implements AutoCloseable {
   private static final Duration MIN_INTERVAL = Duration.ofMillis(100);
 
   private static final Duration DIAL_LIMIT = Duration.ofSeconds(10);
+
+  /** The longest time between two dials of a configured or previously connected peer. */
+  public static final Duration MAX_DIAL_INTERVAL = DIAL_LIMIT.plus(Source.MAX_BACKOFF);
+
   private static final Duration RESOLVE_INTERVAL = Duration.ofSeconds(30);
   private static final Duration RESOLVE_INTERVAL_ALONE = Duration.ofSeconds(3);
 

@@ -17,6 +17,9 @@ enum Source {
   /** A peer that announced itself in gossip. An attacker can invent any number of them. */
   ANNOUNCED;
 
+  /** The longest backoff for every source except {@link #ANNOUNCED}. */
+  static final Duration MAX_BACKOFF = Duration.ofSeconds(40);
+
   private static final int MAX_DOUBLINGS = 10;
 
   /** Time after which a candidate is removed unless it is offered again. */
@@ -28,6 +31,8 @@ enum Source {
   Duration maxBackoff(int failures) {
     long doubled = 1L << Math.clamp(failures - 1L, 0, MAX_DOUBLINGS);
     return Duration.ofSeconds(
-        this == ANNOUNCED && failures > 0 ? Math.min(5 * doubled, 600) : Math.min(doubled, 40));
+        this == ANNOUNCED && failures > 0
+            ? Math.min(5 * doubled, 600)
+            : Math.min(doubled, MAX_BACKOFF.toSeconds()));
   }
 }

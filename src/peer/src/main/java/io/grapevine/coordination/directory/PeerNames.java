@@ -208,8 +208,16 @@ public final class PeerNames {
   }
 
   /**
-   * Records the {@code pool} attribute from an announcement or a bid. Other attributes are ignored.
+   * Records the {@code pool} attribute of a bid, unless the worker's pool is known. Bids are not
+   * rate-limited like announcements, so they must not be able to cause a write each.
    */
+  public synchronized void heardBid(PeerId worker, Attributes attributes) {
+    if (poolOf(worker).isEmpty()) {
+      heardAttributes(worker, attributes);
+    }
+  }
+
+  /** Records the {@code pool} attribute of an announcement. Other attributes are ignored. */
   public synchronized void heardAttributes(PeerId peer, Attributes attributes) {
     String pool = attributes.find("pool").orElse("");
     if (!pool.equals(poolOf(peer))) {

@@ -3,9 +3,11 @@ package io.grapevine.coordination.directory;
 import static io.grapevine.testing.CoordinationSamples.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.job.selection.Attributes;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Instant;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -110,6 +112,20 @@ class PeerNamesTest {
     assertThat(new PeerNames(peer(0), "me", kept).peersNamed("pod")).containsExactly(peer(1));
   }
 
+  @Test
+  void bidSetsAPoolOnlyWhileNoneIsKnown() {
+    int before = kept.writes;
+    for (String pool : List.of("gpus", "other", "", "gpus", "third")) {
+      names.heardBid(peer(1), Attributes.of(pool.isEmpty() ? Map.of() : Map.of("pool", pool)));
+    }
+    assertThat(names.poolOf(peer(1))).isEqualTo("gpus");
+    assertThat(kept.writes).isEqualTo(before + 1);
+
+    names.heardAttributes(peer(1), Attributes.of(Map.of("pool", "other")));
+
+    assertThat(names.poolOf(peer(1))).isEqualTo("other");
+  }
+
   /** A store in memory. */
   private static final class Kept implements PeerNames.Archive {
     private final Map<PeerId, PeerNames.Entry> names = new LinkedHashMap<>();
@@ -137,7 +153,9 @@ class PeerNamesTest {
     }
 
     @Override
-    public void keepPool(PeerId peer, String pool) {}
+    public void keepPool(PeerId peer, String pool) {
+      writes++;
+    }
 
     @Override
     public void remove(PeerId peer) {
