@@ -265,6 +265,27 @@ def test_progress_and_log_arrive_while_the_task_runs(shared: Supervisor, gate: G
     assert shared.finish(poll).result is None
 
 
+@pytest.mark.parametrize(
+    ("arguments", "shown"),
+    [
+        ("float('nan'), 'empty'", (0, "empty")),
+        ("float('inf'), None", (100, "")),
+        ("-(10**400), 7", (0, "7")),
+        ("None, '\\ud800'", (0, "\ud800")),
+        ("'half', type('Broken', (), {'__str__': None})()", (0, "")),
+    ],
+)
+def test_progress_accepts_any_value(
+    shared: Supervisor, gate: Gate, arguments: str, shown: tuple[int, str]
+) -> None:
+    first = shared.post("script", function(f"job.progress({arguments}); wait_at({gate.port})"))
+    waiter = gate.accept()
+    poll = next(it for it in shared.polls(first) if "percent" in it.json())
+    waiter.release()
+    assert (poll.json()["percent"], poll.json()["message"]) == shown
+    assert shared.finish(poll).result is None
+
+
 @pytest.mark.parametrize("method", ["fork", "spawn", "forkserver"])
 def test_task_can_use_multiprocessing(start: Start, method: str) -> None:
     body = f"with multiprocessing.get_context('{method}').Pool(1) as pool: return pool.map(square, [2, 3])"

@@ -100,9 +100,17 @@ class RunningJob:
             return self._call.folder
         return self._folder.get() or _temporary_folder(os.getpid())
 
-    def progress(self, percent: float, message: str = "") -> None:
-        """Reports progress from 0 to 100. It is cheap, because only the latest report is sent."""
-        self._progress = int(percent), str(message)[:200]
+    def progress(self, percent: float, message: str | None = "") -> None:
+        """Reports progress from 0 to 100. It is cheap, because only the latest report is sent.
+
+        It never raises: a percentage that is not a number, such as NaN, counts as 0.
+        """
+        number, text = 0, ""
+        with contextlib.suppress(Exception):
+            number = int(min(max(percent, 0), 100))
+        with contextlib.suppress(Exception):
+            text = "" if message is None else str(message)[:200]
+        self._progress = number, text
 
 
 @functools.cache

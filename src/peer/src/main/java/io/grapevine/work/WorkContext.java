@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -76,15 +77,15 @@ public interface WorkContext {
    * few times a second.
    *
    * @param percent the percentage done, limited to 0 to 100
-   * @param message a human-readable message; shortened to 200 characters
+   * @param message a human-readable message, or null for none; shortened to 200 characters
    */
-  void progress(int percent, String message);
+  void progress(int percent, @Nullable String message);
 
   /**
    * Appends text to the job's log without blocking. No line break is added. The requester stores
    * the last 64 KiB of each attempt's log.
    */
-  void log(String text);
+  void log(@Nullable String text);
 
   /**
    * Opens a stream to which the handler writes its result; return {@link WorkResult#WRITTEN}

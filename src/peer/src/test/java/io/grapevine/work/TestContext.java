@@ -10,6 +10,8 @@ import java.io.ByteArrayOutputStream;
 import java.io.OutputStream;
 import java.io.StringWriter;
 import java.time.Duration;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** A run without a runner, for tests of handlers. */
 public record TestContext(
@@ -84,12 +86,12 @@ public record TestContext(
   }
 
   @Override
-  public void progress(int percent, String message) {
+  public void progress(int percent, @Nullable String message) {
     // Nobody listens.
   }
 
   @Override
-  public void log(String text) {
-    logged.write(text);
+  public void log(@Nullable String text) {
+    logged.write(Objects.requireNonNull(text));
   }
 }

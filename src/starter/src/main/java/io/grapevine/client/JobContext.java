@@ -3,6 +3,7 @@ package io.grapevine.client;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** The job that a {@link JobHandler} method is running. Thread-safe. */
 public interface JobContext {
@@ -34,13 +35,13 @@ public interface JobContext {
   /**
    * Reports progress. Only the latest report is sent, a few times a second.
    *
-   * @param percent the percentage done, from 0 to 100
-   * @param message a human-readable message; shortened to 200 characters
+   * @param percent the percentage done; limited to the range from 0 to 100
+   * @param message a human-readable message, or null for none; shortened to 200 characters
    */
-  void progress(int percent, String message);
+  void progress(int percent, @Nullable String message);
 
   /** Appends a line to the job's log. The last 64 KiB of each attempt are stored. */
-  void log(String line);
+  void log(@Nullable String line);
 
   /**
    * A working folder for this attempt. It is deleted after the result has been read, so the result

@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.springframework.core.ParameterizedTypeReference;
 import org.springframework.core.ResolvableType;
 
@@ -203,12 +204,12 @@ final class ClientViews {
     }
 
     @Override
-    public void progress(int percent, String message) {
+    public void progress(int percent, @Nullable String message) {
       job.progress(percent, message);
     }
 
     @Override
-    public void log(String line) {
+    public void log(@Nullable String line) {
       job.log(line + "\n");
     }
 

@@ -1,5 +1,7 @@
 package io.grapevine.work.runner;
 
+import static java.util.Objects.requireNonNullElse;
+
 import io.grapevine.coordination.JobRunner.RunListener;
 import io.grapevine.job.Client;
 import io.grapevine.job.Content;
@@ -238,17 +240,17 @@ final class HandlerRun {
     return reported.await(nanos, TimeUnit.NANOSECONDS);
   }
 
-  void log(String text) {
-    if (!text.isEmpty() && reported.getCount() > 0) {
+  void log(@Nullable String text) {
+    if (text != null && !text.isEmpty() && reported.getCount() > 0) {
       listener.logged(assignment, text);
     }
   }
 
-  synchronized void progress(int percent, String message) {
+  synchronized void progress(int percent, @Nullable String message) {
     if (isCancelled()) {
       return;
     }
-    Progress progress = new Progress(Math.clamp(percent, 0, 100), message);
+    Progress progress = new Progress(Math.clamp(percent, 0, 100), requireNonNullElse(message, ""));
     long wait = progressNotBefore - System.nanoTime();
     if (wait <= 0) {
       report(progress);

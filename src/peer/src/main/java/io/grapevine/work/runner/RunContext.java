@@ -90,12 +90,12 @@ final class RunContext implements WorkContext, AutoCloseable {
   }
 
   @Override
-  public void progress(int percent, String message) {
+  public void progress(int percent, @Nullable String message) {
     run.progress(percent, message);
   }
 
   @Override
-  public void log(String text) {
+  public void log(@Nullable String text) {
     run.log(text);
   }
 

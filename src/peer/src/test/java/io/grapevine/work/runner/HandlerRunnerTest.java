@@ -618,6 +618,21 @@ class HandlerRunnerTest {
   }
 
   @Test
+  void progressAndLogWithoutTextDoNotFailTheRun() throws Exception {
+    start(
+        runner(
+            job -> {
+              job.progress(5, null);
+              job.log(null);
+              return ofSize(1);
+            }),
+        FIRST,
+        LONG);
+    heard.awaitDone();
+    assertThat(heard.progress()).containsExactly(new Progress(5, ""));
+  }
+
+  @Test
   void progressAfterTheEndIsDropped() throws Exception {
     AtomicReference<WorkContext> context = new AtomicReference<>();
     start(

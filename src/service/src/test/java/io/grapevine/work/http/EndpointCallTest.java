@@ -24,11 +24,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -257,7 +259,7 @@ class EndpointCallTest {
   /** Keeps what it hears. */
   private record WatchedContext(TestContext context, List<Progress> heard) implements WorkContext {
     @Override
-    public void log(String text) {
+    public void log(@Nullable String text) {
       context.log(text);
     }
 
@@ -302,8 +304,8 @@ class EndpointCallTest {
     }
 
     @Override
-    public void progress(int percent, String message) {
-      heard.add(new Progress(percent, message));
+    public void progress(int percent, @Nullable String message) {
+      heard.add(new Progress(percent, Objects.requireNonNull(message)));
     }
   }
 }
