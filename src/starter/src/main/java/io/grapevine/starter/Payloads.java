@@ -46,6 +46,7 @@ import tools.jackson.databind.cfg.DateTimeFeature;
 import tools.jackson.databind.cfg.EnumFeature;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.module.SimpleModule;
+import tools.jackson.databind.node.NullNode;
 import tools.jackson.databind.node.ObjectNode;
 import tools.jackson.databind.util.RawValue;
 
@@ -58,13 +59,16 @@ final class Payloads {
   private static final Set<String> BLANK = Set.of("", "0", "0.0", "false");
 
   private final JsonMapper json;
+
+  /** Writes only the properties that are meant to be read, so that a lost value can be detected. */
+  private final JsonMapper readable;
+
   private final TypeSchemas schemas;
   private final Map<JavaType, List<BeanProperty>> checkedMembers = new ConcurrentHashMap<>();
 
   Payloads(JsonMapper application) {
     json =
-        application
-            .rebuild()
+        withoutView(application)
             .addModule(new PathModule())
             .addModule(new TypeIdModule())
             .addModule(
@@ -80,6 +84,7 @@ final class Payloads {
                             "A JobBuilder within a value creates no job. Submit it, or return it"
                                 + " in FanOut.of")))
             .disable(
+                DeserializationFeature.FAIL_ON_IGNORED_PROPERTIES,
                 DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES,
                 DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .disable(
@@ -93,7 +98,17 @@ final class Payloads {
             // Batches are encoded with one item per line.
             .disable(SerializationFeature.INDENT_OUTPUT)
             .build();
+    readable =
+        json.rebuild().addModule(new OmitReadOnlyModule(json.deserializationConfig())).build();
     schemas = new TypeSchemas(json, true);
+  }
+
+  private static JsonMapper.Builder withoutView(JsonMapper application) {
+    boolean hasView =
+        application.serializationConfig().getActiveView() != null
+            || application.deserializationConfig().getActiveView() != null;
+    // Jackson 3.0 has no default views, and lacks this method.
+    return hasView ? application.rebuild().defaultView(null) : application.rebuild();
   }
 
   TypeSchemas schemas() {
@@ -211,15 +226,16 @@ final class Payloads {
     };
   }
 
-  /** Returns the properties that have no custom deserialization annotations. */
+  /** Returns the properties that are deserialized, and have no annotation that customizes that. */
   private List<BeanProperty> plainMembers(JavaType type) {
-    return schemas.ownMembers(type).stream()
-        .filter(
-            it ->
-                !it.isVirtual()
-                    && it.getAnnotation(JsonTypeInfo.class) == null
-                    && it.getAnnotation(JsonDeserialize.class) == null)
-        .toList();
+    return new TypeSchemas(readable, true)
+        .ownMembers(type).stream()
+            .filter(
+                it ->
+                    !it.isVirtual()
+                        && it.getAnnotation(JsonTypeInfo.class) == null
+                        && it.getAnnotation(JsonDeserialize.class) == null)
+            .toList();
   }
 
   private boolean keepsItsClass(Object value, JavaType declared) {
@@ -233,39 +249,39 @@ final class Payloads {
   }
 
   /**
-   * @throws IllegalArgumentException if the payload does not match the type, or would be
-   *     deserialized as empty
+   * @throws IllegalArgumentException if the payload does not match the type, or would lose a value
    */
   @Nullable Object read(Content payload, JavaType type, FilePlaces.Destination files) {
     try {
       Object value = readValue(payload, type, files);
-      Assert.isTrue(
-          !isEmptied(payload, value),
-          () ->
-              "The payload would be partly or completely empty when deserialized as %s. Check its constructor, and that both sides use the same mapper."
-                  .formatted(type.toCanonical()));
+      Optional<String> lost = findLost(payload, value);
+      if (lost.isPresent()) {
+        throw new IllegalArgumentException(
+            "The payload would lose its value%s when deserialized as %s. Check that both sides use the same mapper, and that a setter or constructor takes the value. If it is not needed, mark the property with @JsonProperty(access = READ_ONLY)."
+                .formatted(at(lost.get()), type.toCanonical()));
+      }
       return value;
     } catch (JacksonException mismatch) {
       throw new IllegalArgumentException(
           "This instance cannot read the payload%s: %s"
-              .formatted(fieldOf(mismatch), mismatch.getOriginalMessage()),
+              .formatted(at(pathOf(mismatch)), mismatch.getOriginalMessage()),
           mismatch);
     }
   }
 
-  /**
-   * Returns the path of the field, such as " at lines[2].quantity", or "" for the whole payload.
-   */
-  private static String fieldOf(JacksonException mismatch) {
-    String field =
-        mismatch.getPath().stream()
-            .map(
-                it ->
-                    it.getPropertyName() == null
-                        ? "[" + it.getIndex() + "]"
-                        : "." + it.getPropertyName())
-            .collect(Collectors.joining());
-    return field.isEmpty() ? "" : " at " + field.replaceFirst("^\\.", "");
+  private static String pathOf(JacksonException mismatch) {
+    return mismatch.getPath().stream()
+        .map(
+            it ->
+                it.getPropertyName() == null
+                    ? "[" + it.getIndex() + "]"
+                    : "." + it.getPropertyName())
+        .collect(Collectors.joining());
+  }
+
+  /** Formats the path of a field as " at lines[2].quantity", or as "" for the whole payload. */
+  private static String at(String path) {
+    return path.isEmpty() ? "" : " at " + path.replaceFirst("^\\.", "");
   }
 
   /**
@@ -353,34 +369,46 @@ final class Payloads {
         .withAttribute(PathModule.Arrived.class, new PathModule.Arrived(files));
   }
 
-  private boolean isEmptied(Content payload, @Nullable Object value) {
+  private Optional<String> findLost(Content payload, @Nullable Object value) {
     try {
-      return !(value instanceof Path || value instanceof File)
-          && isEmptied(json.readTree(payload.bytes().stream()), json.valueToTree(value));
+      return value instanceof Path || value instanceof File
+          ? Optional.empty()
+          : findLost(json.readTree(payload.bytes().stream()), readable.valueToTree(value));
     } catch (JacksonException _) {
-      return false; // A type that cannot be serialized cannot be compared.
+      return Optional.empty(); // A type that cannot be serialized cannot be compared.
     }
   }
 
   /**
-   * Whether deserialization turned a value into null, or left an object blank because none of its
-   * properties were recognized. Individual unknown properties are allowed, since a release may have
-   * removed them.
+   * Returns the path of a value that deserialization turned into null, or that belongs to an object
+   * which stayed blank because none of its properties were recognized. Individual unknown
+   * properties are allowed, since a release may have removed them.
    */
-  private static boolean isEmptied(JsonNode sent, JsonNode arrived) {
+  private static Optional<String> findLost(JsonNode sent, JsonNode arrived) {
     if (isBlank(sent) || arrived.isNull()) {
-      return !isBlank(sent);
+      return Optional.of("").filter(_ -> !isBlank(sent));
     }
-    if (sent.isObject()
-        && arrived.isObject()
-        && !arrived.isEmpty()
-        && sent.propertyNames().stream().noneMatch(arrived::has)) {
-      return isBlank(arrived);
+    if (sent.isArray()) {
+      // A set may reorder its elements, so arrays are compared only if the result is entirely
+      // blank.
+      return isBlank(arrived)
+          ? findLost(sent.path(0), arrived.path(0)).map(rest -> "[0]" + rest)
+          : Optional.empty();
     }
-    // A set may reorder its elements, so arrays are compared only if the result is entirely blank.
-    return sent.isArray()
-        ? isBlank(arrived) && isEmptied(sent.path(0), arrived.path(0))
-        : sent.propertyStream().anyMatch(it -> isEmptied(it.getValue(), arrived.path(it.getKey())));
+    boolean isUnrecognized =
+        arrived.isObject()
+            && !arrived.isEmpty()
+            && sent.propertyNames().stream().noneMatch(arrived::has)
+            && isBlank(arrived);
+    return sent.propertyStream()
+        .flatMap(
+            it ->
+                findLost(
+                    it.getValue(),
+                    isUnrecognized ? NullNode.getInstance() : arrived.path(it.getKey()))
+                    .map(rest -> "." + it.getKey() + rest)
+                    .stream())
+        .findFirst();
   }
 
   private static boolean isBlank(JsonNode value) {

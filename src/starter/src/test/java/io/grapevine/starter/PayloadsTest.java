@@ -6,11 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.annotation.JsonValue;
+import com.fasterxml.jackson.annotation.JsonView;
 import io.grapevine.client.JobId;
 import io.grapevine.job.Content;
 import io.grapevine.work.runner.JsonSchema;
@@ -36,6 +39,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.PropertyNamingStrategies;
 import tools.jackson.databind.annotation.JsonSerialize;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.ser.std.ToStringSerializer;
@@ -226,7 +231,88 @@ class PayloadsTest {
     assertThatIllegalArgumentException().isThrownBy(() -> write(new Hidden()));
     assertThatIllegalArgumentException()
         .isThrownBy(() -> read("{\"pet_name\":\"Leo\"}", Pet.class))
-        .withMessageContaining("The payload would be partly or completely empty");
+        .withMessageContaining("would lose its value at pet_name");
+  }
+
+  static class Forgetful {
+    public String email;
+
+    public String getName() {
+      return null;
+    }
+  }
+
+  record Shelter(List<Forgetful> guests) {}
+
+  @Test
+  void rejectionNamesTheFieldThatWouldBeLost() {
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> read("{\"guests\":[{\"name\":\"Leo\"}]}", Shelter.class))
+        .withMessageContaining("would lose its value at guests[0].name");
+  }
+
+  @JsonIgnoreProperties(value = "editor", allowGetters = true)
+  static class Audited {
+    public String email = "";
+    public String editor;
+    private String deletedBy;
+
+    @JsonProperty(access = JsonProperty.Access.READ_ONLY)
+    public Forgetful createdBy;
+
+    @JsonProperty
+    public String getDeletedBy() {
+      return deletedBy;
+    }
+
+    @JsonIgnore
+    public void setDeletedBy(String name) {
+      deletedBy = name;
+    }
+  }
+
+  record Entry(
+      Audited audited, @JsonProperty(access = JsonProperty.Access.READ_ONLY) String seenBy) {}
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void readOnlyPropertiesAreLeftUnread(boolean isSnakeCase) {
+    Payloads payloads =
+        new Payloads(
+            JsonMapper.builder()
+                .propertyNamingStrategy(isSnakeCase ? PropertyNamingStrategies.SNAKE_CASE : null)
+                .enable(DeserializationFeature.FAIL_ON_IGNORED_PROPERTIES)
+                .build());
+    Audited audited = new Audited();
+    audited.email = "ada@example.com";
+    audited.editor = "bob";
+    audited.setDeletedBy("eve");
+    audited.createdBy = new Forgetful() {};
+    audited.createdBy.email = "system@example.com";
+    Entry sent = new Entry(audited, "carl");
+
+    Entry arrived = (Entry) transfer(payloads, sent);
+
+    assertThat(arrived.seenBy()).isNull();
+    assertThat(arrived.audited())
+        .hasFieldOrPropertyWithValue("email", "ada@example.com")
+        .hasAllNullFieldsOrPropertiesExcept("email");
+  }
+
+  record Account(@JsonView(Pet.class) String name, @JsonView(Shelter.class) String iban, int age) {}
+
+  @Test
+  void defaultViewOfTheMapperDropsNoMember() {
+    Account account = new Account("Ada", "DE02", 36);
+
+    assertThat(transfer(new Payloads(JsonMapper.builder().defaultView(Pet.class).build()), account))
+        .isEqualTo(account);
+  }
+
+  private static Object transfer(Payloads payloads, Object value) {
+    var type = payloads.json().constructType(value.getClass());
+    payloads.requireWhole(value, type);
+    return payloads.read(payloads.write(value, new PathModule.Written()), type, _ -> List.of());
   }
 
   @Test
