@@ -132,8 +132,8 @@ public interface JobBuilder {
   JobId submit();
 
   /**
-   * Creates or replaces a schedule that submits this job at each tick. This does not participate in
-   * the caller's transaction.
+   * Creates or replaces a schedule that submits this job at each tick. In a transaction, the
+   * schedule is validated now and stored after the commit.
    *
    * @param name a name of 1 to 63 letters, digits and {@code . _ -}
    * @param cron a cron expression, as in {@link JobHandler#cron}

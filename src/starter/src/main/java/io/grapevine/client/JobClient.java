@@ -36,7 +36,8 @@ public interface JobClient {
    * @throws JobRejectedException if the peer rejects the job; the exception indicates whether to
    *     retry
    * @throws IllegalArgumentException if the type is malformed, or the payload cannot be serialized
-   * @throws IllegalStateException if the transaction is read-only, or the outbox table is missing
+   * @throws IllegalStateException if the transaction is read-only, if the outbox table is missing,
+   *     or if the job has a unique key and the transaction has cancelled a job
    */
   default JobId submit(String type, @Nullable Object payload) {
     return job(type, payload).submit();
@@ -99,8 +100,13 @@ public interface JobClient {
    * succeed. If the store fails or takes more than eight seconds, this throws a runtime exception
    * and can safely be retried.
    *
-   * @return false if the job has already finished, or if {@link #find} does not find it
-   * @throws IllegalStateException if the job was submitted in the caller's open transaction
+   * <p>In a transaction that submissions join, the job is cancelled after the commit, and not at
+   * all after a rollback. It can still start until then. A failure at that point is logged as an
+   * error.
+   *
+   * @return false if the job had finished at the call, or if {@link #find} does not find it
+   * @throws IllegalStateException if the caller's open transaction has submitted this job, or one
+   *     with a unique key
    */
   boolean cancel(JobId id);
 
@@ -121,7 +127,8 @@ public interface JobClient {
    * Creates a new job with the payload and options of a job that finished without success. If the
    * job's predecessors were retried too, the new job waits for those retries. Its successors are
    * not retried; use {@link JobSelection#retry} for them. Repeating the call returns the same job.
-   * Like all the methods below, this does not participate in the caller's transaction.
+   * This does not participate in the caller's transaction. Nor do the methods below, unless they
+   * say so.
    *
    * @throws JobRejectedException if the job cannot be retried; the message gives the reason
    * @throws java.util.NoSuchElementException if the job is unknown
@@ -169,7 +176,8 @@ public interface JobClient {
   List<ScheduleInfo> schedules();
 
   /**
-   * Pauses or resumes a schedule. The paused state survives deployments.
+   * Pauses or resumes a schedule. The paused state survives deployments. In a transaction, this
+   * takes effect after the commit.
    *
    * @throws java.util.NoSuchElementException if there is no such schedule
    */
@@ -184,7 +192,7 @@ public interface JobClient {
 
   /**
    * Deletes a schedule, if it exists. A schedule declared by a {@link JobHandler} is recreated
-   * automatically, so pause it instead.
+   * automatically, so pause it instead. In a transaction, this takes effect after the commit.
    */
   void deleteSchedule(String name);
 }

@@ -40,7 +40,8 @@ public interface JobSelection {
    * Cancels the selected unfinished jobs and returns their number. Their outcomes are recorded
    * asynchronously.
    *
-   * @throws IllegalStateException if no condition was specified
+   * @throws IllegalStateException if no condition was specified, or if the caller is in a
+   *     transaction that submissions join
    */
   long cancel();
 

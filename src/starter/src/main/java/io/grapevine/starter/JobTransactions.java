@@ -9,6 +9,7 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
@@ -19,6 +20,8 @@ import java.util.SequencedMap;
 import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.core.PriorityOrdered;
 import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -28,13 +31,19 @@ import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.Assert;
 
 /**
  * Enlists job submissions in the application's transactions, so that a job exists only if its
  * transaction commits. {@link DirectInsertion} is used if the store is in the application's
- * database, and {@link TransactionalOutbox} otherwise. Thread-safe.
+ * database, and {@link TransactionalOutbox} otherwise.
+ *
+ * <p>Cancellations and changes to schedules are only {@linkplain #defer deferred} in memory until
+ * the commit. So a rollback discards them, but so does a crash right after the commit. Thread-safe.
  */
 abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutbox {
+  private static final Logger LOG = LoggerFactory.getLogger(JobTransactions.class);
+
   final DataSource dataSource;
   final PeerCoordination peer;
 
@@ -48,6 +57,40 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
    * @param afterCommit a callback that notifies the store of the job after the commit
    */
   record Added(JobEvent.Submitted entry, JobRequest.@Nullable Key key, Runnable afterCommit) {}
+
+  /**
+   * A call that takes effect after the commit.
+   *
+   * @param target the job's id, or the schedule's name
+   */
+  record Change(Operation operation, String target, Runnable action) {}
+
+  /** The calls that a transaction defers. */
+  enum Operation {
+    CANCEL_JOB("cancel the job"),
+    PUT_SCHEDULE("store the schedule"),
+    PAUSE_SCHEDULE("pause or resume the schedule"),
+    DELETE_SCHEDULE("delete the schedule");
+
+    private final String text;
+
+    Operation(String text) {
+      this.text = text;
+    }
+  }
+
+  /**
+   * The two calls that one transaction must not combine. The new job could be dropped as a
+   * duplicate of the job that is about to be cancelled, and neither would run.
+   */
+  private enum Exclusive {
+    CANCELLATION,
+    UNIQUE_KEY
+  }
+
+  private record Savepoint(int jobs, int changes, @Nullable Exclusive exclusive) {
+    static final Savepoint START = new Savepoint(0, 0, null);
+  }
 
   JobTransactions(DataSource dataSource, PeerCoordination peer) {
     this.dataSource = dataSource;
@@ -65,7 +108,33 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
     if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
       throw new IllegalStateException("A job cannot be submitted in a read-only transaction.");
     }
+    if (request.options().uniqueKey() != null) {
+      transaction().use(Exclusive.UNIQUE_KEY);
+    }
     return submitInTransaction(request);
+  }
+
+  /**
+   * Applies a change after the caller's transaction has committed, in call order.
+   *
+   * @throws IllegalStateException if it is a cancellation, and the transaction has used a unique
+   *     key
+   */
+  void defer(Change change) {
+    if (change.operation() == Operation.CANCEL_JOB) {
+      transaction().use(Exclusive.CANCELLATION);
+    }
+    transaction().changes.add(change);
+  }
+
+  /**
+   * Whether a schedule will exist after the commit; empty if the transaction has not changed it.
+   */
+  Optional<Boolean> keepsSchedule(String name) {
+    return transaction().changes.reversed().stream()
+        .filter(it -> it.operation() != Operation.CANCEL_JOB && it.target().equals(name))
+        .findFirst()
+        .map(latest -> latest.operation() != Operation.DELETE_SCHEDULE);
   }
 
   Submission submitImmediately(JobRequest request) {
@@ -150,14 +219,39 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
     private final SequencedMap<JobId, Added> jobs = new LinkedHashMap<>();
     private final Map<String, Added> byKey = new HashMap<>();
 
-    /** The number of jobs at each savepoint. */
-    private final IdentityHashMap<Object, Integer> savepoints = new IdentityHashMap<>();
-
+    private final List<Change> changes = new ArrayList<>();
+    private final IdentityHashMap<Object, Savepoint> savepoints = new IdentityHashMap<>();
+    private @Nullable Exclusive exclusive;
     private boolean isCommitted;
+
+    void use(Exclusive call) {
+      Assert.state(
+          exclusive == null || exclusive == call,
+          "A transaction cannot both cancel a job and submit one with a uniqueKey, because the new"
+              + " job could be dropped as a duplicate of the cancelled one. Leave out the"
+              + " uniqueKey, or make both calls after the commit.");
+      exclusive = call;
+    }
 
     @Override
     public void afterCommit() {
       isCommitted = true;
+      applyChanges();
+    }
+
+    private void applyChanges() {
+      for (Change change : changes) {
+        try {
+          change.action().run();
+        } catch (RuntimeException failed) {
+          LOG.error(
+              "Failed to {} {} after its transaction had committed. Repeat that call.",
+              change.operation().text,
+              change.target(),
+              failed);
+        }
+      }
+      changes.clear();
     }
 
     boolean isOf(JobTransactions owner) {
@@ -172,13 +266,16 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
 
     @Override
     public void savepoint(Object savepoint) {
-      savepoints.put(savepoint, jobs.size());
+      savepoints.put(savepoint, new Savepoint(jobs.size(), changes.size(), exclusive));
     }
 
-    /** Discards the jobs added since the savepoint. An unknown savepoint predates the first job. */
+    /** Discards what was added since the savepoint. An unknown savepoint predates all of it. */
     @Override
     public void savepointRollback(Object savepoint) {
-      while (jobs.size() > savepoints.getOrDefault(savepoint, 0)) {
+      Savepoint kept = savepoints.getOrDefault(savepoint, Savepoint.START);
+      changes.subList(kept.changes(), changes.size()).clear();
+      exclusive = kept.exclusive();
+      while (jobs.size() > kept.jobs()) {
         Added undone = jobs.pollLastEntry().getValue();
         open.remove(undone.entry().job());
         if (undone.key() != null) {
@@ -202,6 +299,10 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
                     });
           }
           committed(List.copyOf(jobs.values()));
+        }
+        if (status == STATUS_COMMITTED) {
+          // Like those jobs, changes can be made after the commit without being noticed.
+          applyChanges();
         }
       } finally {
         jobs.keySet().forEach(open::remove);
@@ -230,9 +331,9 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
     try {
       if (!isBound && !connection.getAutoCommit()) {
         throw new IllegalStateException(
-            "This transaction may not include the primary DataSource, so the job might never be"
-                + " committed. Submit it in a transaction on that DataSource, or outside a"
-                + " transaction.");
+            "This transaction may not include the primary DataSource, so a change to jobs might"
+                + " never be committed. Make the call in a transaction on that DataSource, or"
+                + " outside a transaction.");
       }
       return !connection.getAutoCommit();
     } catch (SQLException broken) {

@@ -41,6 +41,8 @@ import io.grapevine.job.JobOptions;
 import io.grapevine.job.ListTypes;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.WorkType;
+import io.grapevine.starter.JobTransactions.Change;
+import io.grapevine.starter.JobTransactions.Operation;
 import io.grapevine.starter.settings.JobProperties;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.runner.CurrentJob;
@@ -206,6 +208,18 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
     }
   }
 
+  /** Returns the support for transactions if the caller is in one that submissions join. */
+  Optional<JobTransactions> transaction() {
+    return parts.get().transactions().filter(JobTransactions::isInTransaction);
+  }
+
+  /** Changes a schedule now, or after the commit of the caller's transaction. */
+  private void change(Operation operation, String schedule, Runnable action) {
+    transaction()
+        .ifPresentOrElse(
+            it -> it.defer(new Change(operation, schedule, action)), () -> updateStore(action));
+  }
+
   JobId submit(JobRequest request) {
     Optional<JobTransactions> transactions = parts.get().transactions();
     return accepted(
@@ -225,8 +239,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
             && requests.stream().allMatch(it -> it.idempotencyKey() == null && !it.isBatch()),
         "submitAll accepts at most 1000 jobs, and none of them may be a batch or have an"
             + " idempotency key.");
-    if (requests.isEmpty()
-        || parts.get().transactions().filter(JobTransactions::isInTransaction).isPresent()) {
+    if (requests.isEmpty() || transaction().isPresent()) {
       return requests.stream().map(this::submit).toList();
     }
     return switch (callStore(() -> service().submitAll(requests))) {
@@ -463,6 +476,18 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   @Override
   public boolean cancel(JobId id) {
     requireCommitted(id, "Cancel it");
+    Optional<JobTransactions> transaction = transaction();
+    if (transaction.isEmpty()) {
+      return cancelNow(id);
+    }
+    boolean isUnfinished = stored(id).filter(job -> !job.status().isFinal()).isPresent();
+    if (isUnfinished) {
+      transaction.get().defer(new Change(Operation.CANCEL_JOB, id.toString(), () -> cancelNow(id)));
+    }
+    return isUnfinished;
+  }
+
+  private boolean cancelNow(JobId id) {
     awaitArrival(id);
     return callStore(() -> service().cancel(internal(id), "cancelled by the client"))
         .filter(answer -> !answer.tooLate())
@@ -557,10 +582,18 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   }
 
   void schedule(String schedule, Cron cron, JobRequest job, Schedule.Origin origin) {
-    if (callStore(() -> scheduling().put(schedule, cron, job, origin, null))
-        instanceof ScheduleService.Refused(Submission reason)) {
-      accepted(reason);
+    if (transaction().isPresent()) {
+      callStore(() -> scheduling().refusal(schedule, job)).ifPresent(PeerJobClient::accepted);
     }
+    change(
+        Operation.PUT_SCHEDULE,
+        schedule,
+        () -> {
+          if (scheduling().put(schedule, cron, job, origin, null)
+              instanceof ScheduleService.Refused(Submission reason)) {
+            accepted(reason);
+          }
+        });
   }
 
   boolean isOwn(Schedule schedule) {
@@ -574,7 +607,11 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   private Schedule own(String schedule) {
     return scheduling()
         .find(new Schedule.Id(schedule, name))
-        .orElseThrow(() -> new NoSuchElementException("There is no schedule " + schedule + "."));
+        .orElseThrow(() -> unknownSchedule(schedule));
+  }
+
+  private static NoSuchElementException unknownSchedule(String schedule) {
+    return new NoSuchElementException("There is no schedule " + schedule + ".");
   }
 
   @Override
@@ -584,7 +621,17 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
 
   @Override
   public void setSchedulePaused(String schedule, boolean paused) {
-    updateStore(() -> scheduling().setPaused(own(schedule), paused));
+    boolean exists =
+        transaction()
+            .flatMap(it -> it.keepsSchedule(schedule))
+            .orElseGet(
+                () ->
+                    callStore(() -> scheduling().find(new Schedule.Id(schedule, name)))
+                        .isPresent());
+    if (!exists) {
+      throw unknownSchedule(schedule);
+    }
+    change(Operation.PAUSE_SCHEDULE, schedule, () -> scheduling().setPaused(own(schedule), paused));
   }
 
   @Override
@@ -594,7 +641,10 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
 
   @Override
   public void deleteSchedule(String schedule) {
-    updateStore(() -> scheduling().delete(new Schedule.Id(schedule, name)));
+    change(
+        Operation.DELETE_SCHEDULE,
+        schedule,
+        () -> scheduling().delete(new Schedule.Id(schedule, name)));
   }
 
   // Lifecycle

@@ -94,6 +94,10 @@ final class PeerJobSelection implements JobSelection {
 
   @Override
   public long cancel() {
+    Assert.state(
+        client.transaction().isEmpty(),
+        "A selection cannot be cancelled in a transaction, because a rollback would not undo that."
+            + " Call cancel(id) for each of its jobs, or cancel it after the commit.");
     return changeAll(it -> !it.isFinal(), client::cancelAll);
   }
 

@@ -137,7 +137,7 @@ class DirectInsertionTest extends TransactionsContract {
         transaction.execute(
             _ -> {
               JobId id = jobs.job("letter", "too late").after(predecessor).submit();
-              jobs.cancel(predecessor);
+              CompletableFuture.runAsync(() -> jobs.cancel(predecessor)).join();
               assertThat(end(predecessor)).isEqualTo(JobStatus.CANCELLED);
               return id;
             });

@@ -4,6 +4,7 @@ import static io.grapevine.starter.TestApplications.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.client.JobBuilder;
@@ -12,12 +13,14 @@ import io.grapevine.client.JobHandler;
 import io.grapevine.client.JobId;
 import io.grapevine.client.JobRejectedException;
 import io.grapevine.client.JobStatus;
+import io.grapevine.client.ScheduleInfo;
 import io.grapevine.coordination.queue.Queues;
 import io.grapevine.job.WorkType;
 import io.grapevine.starter.TestApplications.WithDatabase;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NoSuchElementException;
@@ -30,9 +33,12 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -147,6 +153,130 @@ abstract class TransactionsContract {
     assertThat(jobs.await(ids.getLast(), PATIENCE).as(Path[].class)[0])
         .hasFileName("large.txt")
         .hasContent(text);
+  }
+
+  @Test
+  void moveOfAJobTakesEffectOnlyWithTheCommit() {
+    JobId old = reminder().submit();
+    Supplier<JobId> move =
+        () -> {
+          assertThat(jobs.cancel(old)).isTrue();
+          assertThat(status(old)).isEqualTo(JobStatus.SCHEDULED);
+          return reminder().submit();
+        };
+    assertNoJob(rolledBack(transaction, move));
+    assertThat(status(old)).isEqualTo(JobStatus.SCHEDULED);
+
+    JobId moved = transaction.execute(_ -> move.get());
+
+    assertThat(status(old)).isEqualTo(JobStatus.CANCELLED);
+    assertThat(status(moved)).isEqualTo(JobStatus.SCHEDULED);
+    assertThat(transaction.<Boolean>execute(_ -> jobs.cancel(old))).isFalse();
+  }
+
+  @Test
+  void rollbackToASavepointDropsOnlyTheLaterCancellation() {
+    TransactionTemplate nested = with(TransactionDefinition.PROPAGATION_NESTED);
+    List<JobId> ids = List.of(reminder().submit(), reminder().submit(), reminder().submit());
+
+    transaction.executeWithoutResult(
+        _ -> {
+          rolledBack(nested, () -> jobs.cancel(ids.get(0)));
+          rolledBack(nested, () -> reminder().uniqueKey("undone").submit());
+          jobs.cancel(ids.get(1));
+          rolledBack(nested, () -> jobs.cancel(ids.get(2)));
+        });
+
+    assertThat(ids)
+        .extracting(this::status)
+        .containsExactly(JobStatus.SCHEDULED, JobStatus.CANCELLED, JobStatus.SCHEDULED);
+  }
+
+  @Test
+  void callsThatCouldLoseBothJobsOfAMoveAreRefused() {
+    JobBuilder unique = reminder().uniqueKey("moved").label("moved", "yes");
+    JobId old = unique.submit();
+    Runnable cancel = () -> jobs.cancel(old);
+    Runnable submit = unique::submit;
+    Runnable cancelAll = jobs.select().label("moved", "yes")::cancel;
+
+    for (var calls :
+        List.of(List.of(cancel, submit), List.of(submit, cancel), List.of(cancelAll))) {
+      assertThatIllegalStateException()
+          .isThrownBy(() -> transaction.executeWithoutResult(_ -> calls.forEach(Runnable::run)))
+          .withMessageContaining("after the commit");
+    }
+
+    assertThat(status(old)).isEqualTo(JobStatus.SCHEDULED);
+  }
+
+  @Test
+  void changesToSchedulesTakeEffectInTheirOrderAfterTheCommit() {
+    yearly("former");
+    Supplier<Boolean> changes =
+        () -> {
+          jobs.deleteSchedule("former");
+          yearly("brief");
+          jobs.deleteSchedule("brief");
+          jobs.deleteSchedule("paused");
+          yearly("paused");
+          jobs.setSchedulePaused("paused", true);
+          return true;
+        };
+    rolledBack(transaction, changes);
+    assertThat(jobs.schedules()).extracting(ScheduleInfo::name).containsExactly("former");
+
+    transaction.execute(_ -> changes.get());
+
+    assertThat(jobs.schedules())
+        .extracting(ScheduleInfo::name, it -> it.nextRunAt().isEmpty())
+        .containsExactly(tuple("paused", true));
+    jobs.deleteSchedule("paused");
+  }
+
+  @Test
+  void changesToSchedulesAreValidatedAtTheCall() {
+    transaction.executeWithoutResult(
+        _ -> {
+          assertThatExceptionOfType(JobRejectedException.class)
+              .isThrownBy(() -> reminder().schedule("delayed", "0 0 1 1 *", ZoneOffset.UTC));
+          assertThatExceptionOfType(NoSuchElementException.class)
+              .isThrownBy(() -> jobs.setSchedulePaused("unknown", true));
+          yearly("deleted");
+          jobs.deleteSchedule("deleted");
+          assertThatExceptionOfType(NoSuchElementException.class)
+              .isThrownBy(() -> jobs.setSchedulePaused("deleted", true));
+        });
+  }
+
+  @Test
+  @ExtendWith(OutputCaptureExtension.class)
+  void changeThatFailsAfterTheCommitIsLoggedAndStopsNoOther(CapturedOutput output) {
+    TransactionTemplate inner = with(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+    JobId old = reminder().submit();
+    yearly("gone");
+
+    transaction.executeWithoutResult(
+        _ -> {
+          jobs.setSchedulePaused("gone", true);
+          jobs.cancel(old);
+          inner.executeWithoutResult(_ -> jobs.deleteSchedule("gone"));
+        });
+
+    assertThat(output).containsPattern("ERROR.*Failed to pause or resume the schedule gone");
+    assertThat(status(old)).isEqualTo(JobStatus.CANCELLED);
+  }
+
+  private JobBuilder reminder() {
+    return jobs.job("letter", "reminder").delay(Duration.ofDays(1));
+  }
+
+  private void yearly(String name) {
+    jobs.job("letter", name).schedule(name, "0 0 29 2 *", ZoneOffset.UTC);
+  }
+
+  private JobStatus status(JobId id) {
+    return jobs.find(id).orElseThrow().status();
   }
 
   @Test

@@ -107,10 +107,7 @@ public final class Schedules implements ScheduleService, AutoCloseable {
     Schedule.Id id = new Schedule.Id(name, job.client());
     Admission admission = peer.admission();
     boolean isNew = store.find(id).isEmpty();
-    Optional<Submission> refusal =
-        refusal(job)
-            .or(() -> isNew ? quota(job.client()) : Optional.empty())
-            .or(() -> admission.refusalOfScheduled(job));
+    Optional<Submission> refusal = refusal(job, isNew);
     if (refusal.isPresent()) {
       return new Refused(refusal.get());
     }
@@ -176,7 +173,18 @@ public final class Schedules implements ScheduleService, AutoCloseable {
         new JobSpec(admission.nextId(), job.type(), job.payload(), options, null, job.client()));
   }
 
-  private static Optional<Submission> refusal(JobRequest job) {
+  @Override
+  public Optional<Submission> refusal(String name, JobRequest job) {
+    return refusal(job, store.find(new Schedule.Id(name, job.client())).isEmpty());
+  }
+
+  private Optional<Submission> refusal(JobRequest job, boolean isNew) {
+    return invalidOption(job)
+        .or(() -> isNew ? quota(job.client()) : Optional.empty())
+        .or(() -> peer.admission().refusalOfScheduled(job));
+  }
+
+  private static Optional<Submission> invalidOption(JobRequest job) {
     JobOptions options = job.options();
     Optional<String> timing = RequestRules.schedulingOption(options);
     if (timing.isPresent()) {

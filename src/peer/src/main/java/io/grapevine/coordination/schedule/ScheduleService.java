@@ -33,6 +33,9 @@ public interface ScheduleService {
   PutResult put(
       String name, Cron cron, JobRequest job, Schedule.Origin origin, @Nullable Boolean isPaused);
 
+  /** Returns why {@link #put} would refuse this schedule now, or empty if it would store it. */
+  Optional<Submission> refusal(String name, JobRequest job);
+
   /**
    * Pauses or resumes a schedule. Ticks that fall within a pause are not run later, and do not
    * count as skipped.
