@@ -139,6 +139,17 @@ class TokenTest extends RestTest {
     assertThat(refused.body()).contains("principal-claim-name").doesNotContain("access.key");
   }
 
+  @Test
+  void tokenThatNeverExpiresIsRefused() throws Exception {
+    up = true;
+
+    HttpResponse<String> refused =
+        with(sign(null, key, claims("grapevine", "read", 60).expirationTime(null)));
+
+    problem(refused, 401, "unauthenticated", "Key needed");
+    assertThat(refused.body()).contains("lacks the claim exp");
+  }
+
   private HttpResponse<String> with(String token) throws IOException, InterruptedException {
     return get("/api/v1/session", "Authorization", "Bearer " + token);
   }

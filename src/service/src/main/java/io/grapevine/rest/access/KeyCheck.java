@@ -31,6 +31,8 @@ final class KeyCheck implements AuthenticationManager {
       "the token lacks the claim that names its client, which is sub unless the peer sets"
           + " principal-claim-name";
 
+  private static final String ENDLESS = "the token lacks the claim exp, so it would never expire";
+
   private final AtomicBoolean issuerFailing = new AtomicBoolean();
   private final Access access;
   private final @Nullable JwtAuthenticationProvider issuer;
@@ -45,6 +47,9 @@ final class KeyCheck implements AuthenticationManager {
     if (issuer != null) {
       issuer.setJwtAuthenticationConverter(
           token -> {
+            if (token.getExpiresAt() == null) {
+              throw new InvalidBearerTokenException(ENDLESS, new BadJwtException(ENDLESS));
+            }
             Authentication client = scopes.convert(token);
             if (!StringUtils.hasText(client.getName())) {
               // All such tokens would be one client, and read each other's jobs.
