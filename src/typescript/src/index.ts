@@ -213,7 +213,8 @@ export class Client {
     for (let backoff = 200; ; backoff = Math.min(2 * backoff, 5000)) {
       let error: GrapevineError;
       try {
-        const response = await limit.run(() => fetch(url, { ...init, headers }), init.signal);
+        // Next.js replaces `fetch` with a version that caches responses by default.
+        const response = await limit.run(() => fetch(url, { ...init, headers, cache: 'no-store' }), init.signal);
         if (response.ok) return response;
         const problem = await response.json().catch(() => null);
         error = new GrapevineError(problem?.detail ?? `${url} returned HTTP ${response.status}.`, response.status);

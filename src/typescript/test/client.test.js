@@ -85,6 +85,12 @@ for (const hashing of ['node:crypto', 'Web Crypto']) {
   });
 }
 
+test('every call bypasses the cache of a framework such as Next.js', async t => {
+  const calls = watchFetch(t);
+  await (await client.submit('mirror', 1)).result();
+  assert.deepEqual(new Set(calls.map(call => call.cache)), new Set(['no-store']));
+});
+
 test('a small file costs no further call', async t => {
   const calls = watchFetch(t);
   await client.submit('mirror', [randomBytes(64 << 10)]);
