@@ -383,6 +383,26 @@ class PageIT extends PageFixture {
   }
 
   @Test
+  void hiddenTabsOfAnUnfinishedJobHoldNoConnections() {
+    gate = new CountDownLatch(1);
+    JobId job = submit("transcribe");
+
+    // A browser has six connections to each host.
+    showInTabs(job, 7);
+
+    gate.countDown();
+    browser.see("Succeeded after");
+  }
+
+  private static void showInTabs(JobId job, int tabs) {
+    browser.open(page("laptop") + "#/jobs/" + job);
+    browser.see("is working on it");
+    if (tabs > 1) {
+      browser.inNewTab(() -> showInTabs(job, tabs - 1));
+    }
+  }
+
+  @Test
   void reloadAndTheBackButtonKeepTheView() {
     gate = new CountDownLatch(1);
     browser.open(page("laptop") + "#/jobs?type=summarise");

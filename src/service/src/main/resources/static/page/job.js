@@ -1,13 +1,13 @@
 // The job detail page: error, input, result and history.
 
-import { call, follow, get } from './api.js';
+import { call, get } from './api.js';
 import { showAttempts, traceView } from './attempts.js';
 import { showChildren } from './children.js';
 import { preview, readStored } from './content.js';
 import { announce, h, render } from './dom.js';
 import { clock, milliseconds, span, words } from './format.js';
 import { jobName, nameOf } from './job-name.js';
-import { every, paced } from './updates.js';
+import { every, paced, updates } from './updates.js';
 import { network } from './network.js';
 import {
   action,
@@ -33,15 +33,17 @@ import { attemptBars, waitBars } from './task-layout.js';
 import { TaskStream } from './task-stream.js';
 import { protocol, steps } from './timeline.js';
 
-const RETRY = 1500;
 const MAX_RELATED = 10;
 
 /** Polling interval, because a job's wait reason can change without an event. */
 const RECHECK = 3000;
 
+/** The shortest time between two reads of a job that keeps changing. */
+const MIN_INTERVAL = 300;
+
 export async function show({ element, id, signal, may }) {
   const path = 'jobs/' + encodeURIComponent(id);
-  const events = [];
+  let events = [];
   const [top, attempts, story] = [h('div'), h('div'), h('div')];
   const [input, result, related, children] = [0, 1, 2, 3].map(() => h('section', { hidden: true }));
   const options = h('section', { class: 'options' });
@@ -77,7 +79,6 @@ export async function show({ element, id, signal, may }) {
 
   const readJob = async () => {
     const next = await get(path, {}, signal);
-    signal.throwIfAborted();
     // Responses can arrive out of order, so ignore a stale one.
     if (job?.finishedAt && isOpen(next)) {
       return;
@@ -90,16 +91,41 @@ export async function show({ element, id, signal, may }) {
     draw();
     drawChildren ??= job.children && showChildren(children, job, signal);
     await Promise.all([
+      !job.outcomeOnly && readEvents(),
       job.children && drawChildren(job),
       job.result && fillOnce(result, 'Result', readResult),
       // If the input is another job's result, it is not available until that job has finished.
       !job.outcomeOnly && (!job.payloadFrom || job.attempts.length > 0) && fillOnce(input, 'Input', readInput),
     ]);
   };
-  const refresh = paced(() => readJob().catch(() => {}), 150, signal);
+  let hasFailed = false;
+  const read = async () => {
+    try {
+      await readJob();
+      hasFailed = false;
+    } catch (failure) {
+      hasFailed = isTemporary(failure);
+      if (!job) {
+        render(top, heading('Job'), problem(failure));
+      }
+    }
+  };
+  const refresh = paced(read, MIN_INTERVAL, signal);
   const refreshRelated = paced(() => showRelated(related, job, signal).catch(() => {}), RECHECK, signal);
-  every(RECHECK, signal, () => job && (isOpen(job) ? refresh() : related.hidden || refreshRelated()));
+  const poll = () => (hasFailed || (job && isOpen(job)) ? refresh() : related.hidden || refreshRelated());
+  every(RECHECK, signal, poll);
+  updates.addEventListener('reload', poll, { signal });
+  updates.addEventListener('job', ({ detail }) => detail.id === id && refresh(), { signal });
   network.whenRead().then(() => job && draw());
+
+  async function readEvents() {
+    const { items } = await get(path + '/events', {}, signal);
+    // A history only grows, so a shorter one is a stale response.
+    if (items.length > events.length) {
+      events = items;
+      draw();
+    }
+  }
 
   async function readInput() {
     payload = await readStored(id, 'payload', signal);
@@ -116,58 +142,8 @@ export async function show({ element, id, signal, may }) {
     return preview(stored.files ? stored : { ...stored, mediaType: job.result.mediaType }, signal);
   }
 
-  /** Loads the job and, if it is unfinished, streams its events from the start. Sequence numbers prevent duplicates after a reconnect. */
-  async function read() {
-    await readJob();
-    if (isOpen(job)) {
-      follow(path + '/events', signal, (kind, entry) => {
-        if (KINDS.includes(kind)) {
-          events[entry.sequence - 1] = entry;
-          refresh();
-        }
-      }).then(() => setTimeout(() => signal.aborted || read().catch(retry), RETRY));
-    } else if (!job.outcomeOnly) {
-      events.splice(0, events.length, ...(await get(path + '/events', {}, signal)).items);
-      draw();
-    }
-  }
-
-  const retry = failure => {
-    if (!signal.aborted && isTemporary(failure)) {
-      setTimeout(() => signal.aborted || read().catch(retry), RETRY);
-    }
-  };
-
-  try {
-    await read();
-  } catch (failure) {
-    if (!job) {
-      render(top, heading('Job'), problem(failure));
-    }
-    retry(failure);
-  }
+  await read();
 }
-
-const KINDS = [
-  'SUBMITTED',
-  'RELEASED',
-  'DEFERRED',
-  'RESUMED',
-  'OFFER_ANNOUNCED',
-  'BID_RECEIVED',
-  'BID_REFUSED',
-  'AWARDED',
-  'ATTEMPT_STARTED',
-  'PAYLOAD_SENT',
-  'PROGRESS_REPORTED',
-  'CONTACT_CHANGED',
-  'ATTEMPT_ENDED',
-  'FAILED_OVER',
-  'RESULT_ACKNOWLEDGED',
-  'FANNED_OUT',
-  'OUTCOME_BROADCAST',
-  'CONCLUDED',
-];
 
 function buttons(job, path, changed) {
   const button = (text, style, act) => action(text, act, { class: style, 'data-key': text });

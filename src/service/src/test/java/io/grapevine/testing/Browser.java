@@ -23,6 +23,7 @@ import org.openqa.selenium.Keys;
 import org.openqa.selenium.OutputType;
 import org.openqa.selenium.WebDriverException;
 import org.openqa.selenium.WebElement;
+import org.openqa.selenium.WindowType;
 import org.openqa.selenium.chrome.ChromeDriver;
 import org.openqa.selenium.chrome.ChromeDriverService;
 import org.openqa.selenium.chrome.ChromeOptions;
@@ -121,6 +122,28 @@ public final class Browser implements AutoCloseable {
   /** Goes to an address. */
   public void open(String address) {
     load(() -> driver.get(address));
+  }
+
+  /** Runs an action in a new tab, during which the current tab is hidden. */
+  public void inNewTab(Runnable action) {
+    String current = driver.getWindowHandle();
+    setHidden(true);
+    driver.switchTo().newWindow(WindowType.TAB);
+    try {
+      action.run();
+    } finally {
+      driver.close();
+      driver.switchTo().window(current);
+      setHidden(false);
+    }
+  }
+
+  /** ChromeDriver keeps all tabs visible, so this tells the page what a browser would. */
+  private void setHidden(boolean isHidden) {
+    driver.executeScript(
+        "Object.defineProperty(document, 'hidden', { value: arguments[0], configurable: true });"
+            + " document.dispatchEvent(new Event('visibilitychange'));",
+        isHidden);
   }
 
   /** Reads the page again. */
