@@ -3293,7 +3293,7 @@ components:
           type: [string, "null"]
           description: >-
             Timeout for the entire job, measured from when it first becomes due. Default and maximum: a
-            year.
+            year. A restarted peer waits a minute for the result of a running job, even beyond this timeout.
           examples: [30s, PT30S]
           pattern: ^(?=.*[1-9])(P([0-9]{1,9}D)?(T(?=[0-9])([0-9]{1,9}H)?([0-9]{1,9}M)?([0-9]{1,9}([.][0-9]{1,9})?S)?)?|[0-9]{1,9}(ms|s|m|h|d))$
         labels:

@@ -310,18 +310,19 @@ final class Simulation {
         List.of(addPeer(1, ECHO, ownStore()), addPeer(2, ECHO, ownStore()));
     SimulatedPeer first = addPeer(3, RARE, shared);
     requesters.add(first);
-    boolean hasHeir = random.nextBoolean();
-    if (hasHeir) {
+    boolean hasSuccessor = random.nextBoolean();
+    if (hasSuccessor) {
       requesters.add(addPeer(4, RARE, shared));
     }
     for (int count = 0; count < 8; count++) {
       Duration timeout = random.nextBoolean() ? STORM : Duration.ofHours(1);
-      submitSound(first, timeout, random.nextBoolean() ? STORM : null);
+      submitValid(first, timeout, random.nextBoolean() ? STORM : null);
     }
     world.runFor(world.between(100, 1_500));
     Duration away = world.upTo(120_000);
     Duration apart =
-        (hasHeir ? Duration.ZERO : away).plus(world.upTo(Discovery.MAX_DIAL_INTERVAL.toMillis()));
+        (hasSuccessor ? Duration.ZERO : away)
+            .plus(world.upTo(Discovery.MAX_DIAL_INTERVAL.toMillis()));
     requesters.forEach(peer -> workers.forEach(worker -> network.part(peer, worker, apart)));
     die(first, away, true);
     world.runFor(Duration.ofMillis(100));
@@ -343,7 +344,7 @@ final class Simulation {
     network.ownDelayMillis = random.nextLong(1_000, 20_000);
     SimulatedPeer peer = addPeer(1, ECHO, ownStore());
     for (int count = 0; count < 8; count++) {
-      submitSound(peer, Duration.ofHours(1), random.nextBoolean() ? Duration.ofMinutes(10) : null);
+      submitValid(peer, Duration.ofHours(1), random.nextBoolean() ? Duration.ofMinutes(10) : null);
     }
     world.runFor(Duration.ofHours(1));
     safety.jobs().values().forEach(it -> requireOneRun(it, "a peer waits for its own worker"));
@@ -375,7 +376,7 @@ final class Simulation {
   }
 
   /** Submits a job with any delivery and few attempts, unless its input would be bad. */
-  private void submitSound(
+  private void submitValid(
       SimulatedPeer requester, Duration timeout, @Nullable Duration attemptTimeout) {
     Delivery delivery = random.nextInt(4) == 0 ? Delivery.AT_MOST_ONCE : Delivery.AT_LEAST_ONCE;
     JobSpec plain = spec(ECHO, timeout, 1 + random.nextInt(3), delivery);

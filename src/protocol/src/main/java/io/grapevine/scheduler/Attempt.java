@@ -67,7 +67,7 @@ final class Attempt {
   /** When the requester stops trying to reconnect to a lost worker. */
   Instant giveUpAt = Instant.MAX;
 
-  /** Until when the job outlasts its timeout, so that a resuming requester can fetch the result. */
+  /** The end of the search for the worker after a restart. The job does not expire before it. */
   Instant searchEnd = Instant.MIN;
 
   /** Whether the worker has been unreachable for long enough that the job may be reassigned. */

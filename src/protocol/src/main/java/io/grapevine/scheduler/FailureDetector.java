@@ -47,14 +47,14 @@ import java.util.function.Supplier;
  * worker, and then fails.
  *
  * <p>The worker of this process is never silent, however busy the machine is. It has no lease, and
- * only the timeouts of the attempt and of the job limit the wait for its answer to an award.
+ * only the timeouts of the attempt and of the job limit the wait for it.
  */
 final class FailureDetector {
   /** The maximum time spent redialling the worker of an at-most-once job after a restart. */
   private static final Duration MAX_SEARCH = Duration.ofMinutes(10);
 
-  /** The minimum silence timeout for a job that may not be started again. */
-  private static final Duration MIN_LAST_START_TIMEOUT = Duration.ofMinutes(1);
+  /** The minimum silence timeout for a job that may not be started again, or has a local worker. */
+  private static final Duration LONG_SILENCE = Duration.ofMinutes(1);
 
   /** The time limit in an award that is resent after the job's timeout. It must be positive. */
   private static final Duration MIN_WORK_TIME = Duration.ofMillis(1);
@@ -201,11 +201,15 @@ final class FailureDetector {
   void renewLease(Attempt attempt) {
     attempt.heardAt = now();
     heardAt = now();
-    // The attempt timeout limits the wait for a silent worker, but a responsive worker always gets
-    // a full lease.
-    Instant latest = max(timeoutOf(attempt), now().plus(config.lease()));
-    attempt.dueAt =
-        attempt.isLocal ? expiry(attempt) : min(now().plus(silenceTimeout(attempt)), latest);
+    if (attempt.isLocal) {
+      // Only a bug can silence this worker. Even then the job must not wait for ever.
+      attempt.dueAt = min(max(timeoutOf(attempt), now().plus(LONG_SILENCE)), expiry(attempt));
+    } else {
+      // The attempt timeout limits the wait for a silent worker, but a responsive worker always
+      // gets a full lease.
+      Instant latest = max(timeoutOf(attempt), now().plus(config.lease()));
+      attempt.dueAt = min(now().plus(silenceTimeout(attempt)), latest);
+    }
   }
 
   /**
@@ -262,9 +266,7 @@ final class FailureDetector {
   private Duration silenceTimeout(Attempt attempt) {
     Duration worked = Duration.between(attempt.start(now()), now());
     Duration silenceTimeout = max(config.lease(), worked.dividedBy(RUN_TIME_DIVISOR));
-    return mayStartAgain.getAsBoolean()
-        ? silenceTimeout
-        : max(silenceTimeout, MIN_LAST_START_TIMEOUT);
+    return mayStartAgain.getAsBoolean() ? silenceTimeout : max(silenceTimeout, LONG_SILENCE);
   }
 
   private Instant timeoutOf(Attempt attempt) {

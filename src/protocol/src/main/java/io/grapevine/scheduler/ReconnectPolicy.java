@@ -11,8 +11,8 @@ import java.time.Duration;
  * @param search how long a worker is redialled after a restart, sleep or take-over, even beyond the
  *     job's timeout. A worker behind a router can be reached only once it has dialled the
  *     requester, so this must exceed its pause between two dials
- * @param shortSearch the same time if the worker was the job's former requester. That peer has most
- *     likely stopped, and its handlers with it
+ * @param shortSearch the duration of the search if the worker was the job's former requester. That
+ *     peer has most likely stopped, and its handlers with it
  * @param lossLimit how long a worker that closed its connection is redialled before the job may
  *     fail over; capped at the remainder of the lease
  * @param delay the delay before redialling after a failed dial; doubles each time up to {@code

@@ -298,8 +298,10 @@ class PatienceTest {
   // The requester's own worker
 
   @Test
-  void ownWorkerHasNoDialTimeoutAndNoLease() {
+  void localWorkerHasNoDialTimeoutAndNoLease() {
     JobFixture job = local(options()).after(HOUR).confirmed(1).after(HOUR);
+
+    assertThat(job.history()).noneMatch(JobEvent.AttemptEnded.class::isInstance);
 
     assertThat(job.history()).noneMatch(JobEvent.ContactChanged.class::isInstance);
     assertThat(job.story()).filteredOn(line -> line.startsWith("dial")).hasSize(1);
@@ -307,15 +309,23 @@ class PatienceTest {
   }
 
   @Test
-  void ownWorkerMayAnswerLateAfterARestart() {
-    JobFixture job = local(options()).confirmed(1).restarted(SECOND).after(HOUR);
+  void localWorkerThatHasForgottenAnAttemptLosesItAtItsTimeout() {
+    JobFixture job = local(options().attemptTimeout(WORK)).confirmed(1).whenDue();
+
+    assertThat(job.now).isEqualTo(START.plus(WORK));
+    assertThat(job.isWaiting()).isTrue();
+  }
+
+  @Test
+  void localWorkerMayAnswerLateAfterARestart() {
+    JobFixture job = local(options()).confirmed(1).restarted(SECOND).during(HOUR);
 
     assertThat(job.wantsSlot()).isFalse();
     assertThat(job.result(1, REQUESTER).outcome().status()).isEqualTo(JobStatus.SUCCEEDED);
   }
 
   @Test
-  void unansweredAwardOfTheOwnWorkerEndsAtTheTimeoutOfTheAttempt() {
+  void unansweredAwardOfTheLocalWorkerEndsAtTheTimeoutOfTheAttempt() {
     JobFixture job = local(options().attemptTimeout(WORK)).whenDue();
 
     assertThat(job.now).isEqualTo(START.plus(WORK));
@@ -324,7 +334,7 @@ class PatienceTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void atMostOnceJobAtTheOwnWorkerExpiresAtItsTimeout(boolean isConfirmed) {
+  void atMostOnceJobAtTheLocalWorkerExpiresAtItsTimeout(boolean isConfirmed) {
     JobFixture job = local(options().delivery(Delivery.AT_MOST_ONCE));
 
     (isConfirmed ? job.confirmed(1) : job).whenDue();

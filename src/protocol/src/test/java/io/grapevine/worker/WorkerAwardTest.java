@@ -162,7 +162,7 @@ class WorkerAwardTest {
   }
 
   @Test
-  void payloadOfTheOwnRequesterMayTakeLongerThanTheLease() {
+  void payloadOfALocalRequesterMayTakeLongerThanTheLease() {
     WorkerFixture fixture = WorkerFixture.withSlots(1).offer(1, 1).award(1, 1, 1, ECHO, 0);
     fixture.after(LEASE.multipliedBy(2));
     fixture.send(new WorkerEvent.PayloadReceived(fixture.assignment(1, 1, 1), PAYLOAD));

@@ -209,7 +209,7 @@ public final class PeerNames {
 
   /**
    * Records the {@code pool} attribute of a bid, unless the worker's pool is known. Bids are not
-   * rate-limited like announcements, so they must not be able to cause a write each.
+   * rate-limited like announcements, so a flood of bids must not cause writes.
    */
   public synchronized void heardBid(PeerId worker, Attributes attributes) {
     if (poolOf(worker).isEmpty()) {

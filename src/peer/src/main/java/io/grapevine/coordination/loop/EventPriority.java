@@ -4,8 +4,8 @@ package io.grapevine.coordination.loop;
 public enum EventPriority {
   /**
    * Events from this peer itself, which are always accepted. The queue needs no bound because the
-   * sources are bounded: a few events per request and unfinished job, one per handler run, one from
-   * the store, and those of startup and shutdown.
+   * sources are bounded: a few events per request and unfinished job, one per handler run, those of
+   * attempts at the local worker, one from the store, and those of startup and shutdown.
    */
   COMMANDS,
   /** Events of running attempts. */

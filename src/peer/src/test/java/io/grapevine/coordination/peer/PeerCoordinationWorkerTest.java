@@ -8,6 +8,7 @@ import static io.grapevine.testing.JobSamples.reservation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.grapevine.coordination.NetworkEvents;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.directory.KnownPeer;
 import io.grapevine.coordination.monitoring.CoordinationListener;
@@ -20,6 +21,7 @@ import io.grapevine.job.FailureCode;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Priority;
+import io.grapevine.job.Receipt;
 import io.grapevine.job.Usage;
 import io.grapevine.job.message.Announcement;
 import io.grapevine.job.message.Bid;
@@ -27,6 +29,7 @@ import io.grapevine.job.message.DeclineReason;
 import io.grapevine.job.message.Offer;
 import io.grapevine.job.message.Sample;
 import io.grapevine.job.selection.Attributes;
+import io.grapevine.job.selection.Load;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.ReservationId;
 import io.grapevine.libp2p.peer.PeerId;
@@ -328,6 +331,56 @@ class PeerCoordinationWorkerTest {
       assertThat(small.peer.snapshot().waitingEvents()).isLessThanOrEqualTo(capacity + 2);
       busy.countDown();
     }
+  }
+
+  @Test
+  void resultOfTheLocalWorkerIsNotDroppedByAFullMailbox() {
+    try (PeerFixture small = new PeerFixture()) {
+      Job job = small.submit("mail");
+      var dial = small.awardTo(small.network.self(), job);
+      CountDownLatch busy = new CountDownLatch(1);
+      CountDownLatch blocked = new CountDownLatch(1);
+      small.network.onSend(
+          _ -> {
+            blocked.countDown();
+            awaitQuietly(busy);
+          });
+      NetworkEvents events = small.network.events();
+      events.offerHeard(offer());
+      awaitQuietly(blocked);
+      while (events.schedulerEvent(new AttemptEvent.HeartbeatReceived(dial.attempt(), null))) {
+        Thread.onSpinWait();
+      }
+
+      Content result = JobSamples.content("sent");
+      Receipt receipt = JobSamples.receipt(dial.attempt(), dial.worker(), dial.worker(), result);
+      events.localAttemptEvent(
+          new AttemptEvent.ResultReceived(dial.attempt(), result, receipt, Duration.ZERO));
+      busy.countDown();
+
+      await().until(() -> small.peer.store().result(job.id()).isPresent());
+    }
+  }
+
+  @Test
+  void bidsDoNotChangeThePoolOfTheirWorker() {
+    for (String pool : List.of("gpus", "other")) {
+      Bid bid =
+          new Bid(
+              1,
+              REQUESTER,
+              JobSamples.reservation(1),
+              1,
+              null,
+              Duration.ofSeconds(3),
+              1,
+              new Load(0, 1, 1, 0, 0),
+              null,
+              Attributes.of(Map.of("pool", pool)));
+      bench.tell(new SchedulerEvent.BidReceived(bid));
+    }
+
+    assertThat(bench.peer.names().poolOf(REQUESTER)).isEqualTo("gpus");
   }
 
   @Test
