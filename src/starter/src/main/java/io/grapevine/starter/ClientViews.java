@@ -210,7 +210,7 @@ final class ClientViews {
 
     @Override
     public void log(@Nullable String line) {
-      job.log(line + "\n");
+      job.log(line == null ? null : line + "\n");
     }
 
     @Override

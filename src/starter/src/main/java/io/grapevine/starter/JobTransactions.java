@@ -130,7 +130,7 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
   /**
    * Whether a schedule will exist after the commit; empty if the transaction has not changed it.
    */
-  Optional<Boolean> keepsSchedule(String name) {
+  Optional<Boolean> scheduleExistsAfterCommit(String name) {
     return transaction().changes.reversed().stream()
         .filter(it -> it.operation() != Operation.CANCEL_JOB && it.target().equals(name))
         .findFirst()
@@ -301,7 +301,8 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
           committed(List.copyOf(jobs.values()));
         }
         if (status == STATUS_COMMITTED) {
-          // Like those jobs, changes can be made after the commit without being noticed.
+          // If the transaction manager is not a bean, changes from afterCommit callbacks are still
+          // pending.
           applyChanges();
         }
       } finally {

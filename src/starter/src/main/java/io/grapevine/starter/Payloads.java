@@ -107,7 +107,7 @@ final class Payloads {
     boolean hasView =
         application.serializationConfig().getActiveView() != null
             || application.deserializationConfig().getActiveView() != null;
-    // Jackson 3.0 has no default views, and lacks this method.
+    // Call defaultView only if needed, because Jackson 3.0 lacks it.
     return hasView ? application.rebuild().defaultView(null) : application.rebuild();
   }
 
@@ -386,7 +386,7 @@ final class Payloads {
    */
   private static Optional<String> findLost(JsonNode sent, JsonNode arrived) {
     if (isBlank(sent) || arrived.isNull()) {
-      return Optional.of("").filter(_ -> !isBlank(sent));
+      return isBlank(sent) ? Optional.empty() : Optional.of("");
     }
     if (sent.isArray()) {
       // A set may reorder its elements, so arrays are compared only if the result is entirely

@@ -481,9 +481,10 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
       return cancelNow(id);
     }
     boolean isUnfinished = stored(id).filter(job -> !job.status().isFinal()).isPresent();
-    if (isUnfinished) {
-      transaction.get().defer(new Change(Operation.CANCEL_JOB, id.toString(), () -> cancelNow(id)));
-    }
+    Runnable action = isUnfinished ? () -> cancelNow(id) : () -> {};
+    // Defer even a call without effect, so that the conflict with a unique key does not depend on
+    // timing.
+    transaction.get().defer(new Change(Operation.CANCEL_JOB, id.toString(), action));
     return isUnfinished;
   }
 
@@ -610,6 +611,10 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
         .orElseThrow(() -> unknownSchedule(schedule));
   }
 
+  private boolean isStored(String schedule) {
+    return callStore(() -> scheduling().find(new Schedule.Id(schedule, name))).isPresent();
+  }
+
   private static NoSuchElementException unknownSchedule(String schedule) {
     return new NoSuchElementException("There is no schedule " + schedule + ".");
   }
@@ -621,16 +626,13 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
 
   @Override
   public void setSchedulePaused(String schedule, boolean paused) {
-    boolean exists =
-        transaction()
-            .flatMap(it -> it.keepsSchedule(schedule))
-            .orElseGet(
-                () ->
-                    callStore(() -> scheduling().find(new Schedule.Id(schedule, name)))
-                        .isPresent());
-    if (!exists) {
-      throw unknownSchedule(schedule);
-    }
+    transaction()
+        .ifPresent(
+            open -> {
+              if (!open.scheduleExistsAfterCommit(schedule).orElseGet(() -> isStored(schedule))) {
+                throw unknownSchedule(schedule);
+              }
+            });
     change(Operation.PAUSE_SCHEDULE, schedule, () -> scheduling().setPaused(own(schedule), paused));
   }
 

@@ -486,6 +486,24 @@ abstract class TransactionsContract {
     assertThat(letter(late)).isEqualTo("Dear after the change");
   }
 
+  @Test
+  void cancellationAfterACommitThatWentUnnoticedTakesEffect() {
+    JobId old = reminder().submit();
+    var callback =
+        new TransactionSynchronization() {
+          @Override
+          public void afterCommit() {
+            jobs.cancel(old);
+          }
+        };
+
+    new TransactionTemplate(new DataSourceTransactionManager(context.getBean(DataSource.class)))
+        .executeWithoutResult(
+            _ -> TransactionSynchronizationManager.registerSynchronization(callback));
+
+    assertThat(status(old)).isEqualTo(JobStatus.CANCELLED);
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void jobOfEachPhaseOfACommitRuns(boolean isManagerABean) throws Exception {
