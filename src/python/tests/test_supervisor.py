@@ -270,7 +270,7 @@ def test_progress_and_log_arrive_while_the_task_runs(shared: Supervisor, gate: G
     [
         ("float('nan'), 'empty'", (0, "empty")),
         ("float('inf'), None", (100, "")),
-        ("-(10**400), 7", (0, "7")),
+        ("'50', 7", (50, "7")),
         ("None, '\\ud800'", (0, "\ud800")),
         ("'half', type('Broken', (), {'__str__': None})()", (0, "")),
     ],

@@ -107,7 +107,7 @@ class RunningJob:
         """
         number, text = 0, ""
         with contextlib.suppress(Exception):
-            number = int(min(max(percent, 0), 100))
+            number = int(min(max(float(percent), 0), 100))
         with contextlib.suppress(Exception):
             text = "" if message is None else str(message)[:200]
         self._progress = number, text
