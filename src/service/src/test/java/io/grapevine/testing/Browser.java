@@ -108,7 +108,10 @@ public final class Browser implements AutoCloseable {
             .addArguments("--headless=new", "--no-sandbox", "--disable-dev-shm-usage")
             .addArguments(THRIFT)
             .addArguments(arguments);
-    return new ChromeDriver(service, options);
+    ChromeDriver started = new ChromeDriver(service, options);
+    // Chromium would save downloads in the working directory.
+    started.executeCdpCommand("Browser.setDownloadBehavior", Map.of("behavior", "deny"));
+    return started;
   }
 
   private static Optional<File> program(String... names) {

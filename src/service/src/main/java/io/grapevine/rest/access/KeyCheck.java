@@ -31,7 +31,7 @@ final class KeyCheck implements AuthenticationManager {
       "the token lacks the claim that names its client, which is sub unless the peer sets"
           + " principal-claim-name";
 
-  private static final String ENDLESS = "the token lacks the claim exp, so it would never expire";
+  private static final String NO_EXPIRY = "the token lacks the claim exp, so it would never expire";
 
   private final AtomicBoolean issuerFailing = new AtomicBoolean();
   private final Access access;
@@ -48,7 +48,7 @@ final class KeyCheck implements AuthenticationManager {
       issuer.setJwtAuthenticationConverter(
           token -> {
             if (token.getExpiresAt() == null) {
-              throw new InvalidBearerTokenException(ENDLESS, new BadJwtException(ENDLESS));
+              throw new InvalidBearerTokenException(NO_EXPIRY, new BadJwtException(NO_EXPIRY));
             }
             Authentication client = scopes.convert(token);
             if (!StringUtils.hasText(client.getName())) {
