@@ -10,6 +10,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.Content;
+import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.LogPiece;
@@ -71,6 +72,17 @@ class OutgoingAttemptsTest {
     }
     assertThat(shared.readParts(awards.size()))
         .isEqualTo(each(awards, new WorkMessage.Acknowledgement()));
+  }
+
+  @Test
+  void eventOfAnAttemptAtTheLocalWorkerReachesAnOverloadedScheduler() throws Exception {
+    fixture.events.isOverloaded = true;
+
+    // The fixture has no local worker, so the dial fails.
+    fixture.dial(
+        attempt(1), JobSamples.spec(1, 1, Delivery.AT_LEAST_ONCE), fixture.network.host().peerId());
+
+    assertThat(fixture.events.nextOfAttempt()).isInstanceOf(AttemptEvent.DialFailed.class);
   }
 
   @Test

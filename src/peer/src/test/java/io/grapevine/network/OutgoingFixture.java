@@ -112,11 +112,15 @@ final class OutgoingFixture implements AutoCloseable {
   }
 
   void dial(AttemptId attempt, JobSpec job) {
+    dial(attempt, job, worker.id());
+  }
+
+  void dial(AttemptId attempt, JobSpec job, PeerId to) {
     attempts.dial(
         new SchedulerEffect.Dial(
             job,
             attempt,
-            worker.id(),
+            to,
             new ReservationId(7),
             JobSamples.credential(JobSamples.peer(100)),
             0,

@@ -28,6 +28,9 @@ final class RecordedEvents implements NetworkEvents {
 
   volatile boolean areFilesLost;
 
+  /** Whether the events of the scheduler that may be dropped are dropped. */
+  volatile boolean isOverloaded;
+
   /** Called on the stream's thread before an event of the scheduler is kept. */
   volatile Runnable onSchedulerEvent = () -> {};
 
@@ -51,12 +54,12 @@ final class RecordedEvents implements NetworkEvents {
   @Override
   public boolean schedulerEvent(SchedulerEvent event) {
     onSchedulerEvent.run();
-    return schedulerEvents.add(event);
+    return !isOverloaded && schedulerEvents.add(event);
   }
 
   @Override
   public void localAttemptEvent(AttemptEvent event) {
-    schedulerEvent(event);
+    schedulerEvents.add(event);
   }
 
   @Override

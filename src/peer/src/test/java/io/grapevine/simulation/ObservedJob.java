@@ -91,7 +91,7 @@ final class ObservedJob {
     return stored && !lost;
   }
 
-  /** A requester that was restarted has a little more time, to ask for a result. */
+  /** A requester that was restarted has the time of its search, to ask for a result. */
   Instant latestEnd() {
     Instant back = resumedAt;
     Instant asked = back == null ? Instant.MIN : back.plus(longestSearch());

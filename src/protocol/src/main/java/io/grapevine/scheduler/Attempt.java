@@ -206,6 +206,7 @@ final class Attempt {
         heardAt.equals(Instant.MAX) || contact != Contact.HEARD ? heardAt : heardAt.plus(time);
     dueAt = phase == Phase.LOST || dueAt.equals(Instant.MAX) ? dueAt : dueAt.plus(time);
     giveUpAt = giveUpAt.equals(Instant.MAX) ? giveUpAt : giveUpAt.plus(time);
+    searchEnd = searchEnd.plus(time);
   }
 
   /** Records that contact with the worker was lost, and sets the deadline for redialling it. */

@@ -41,20 +41,22 @@ import java.util.function.Supplier;
  * <em>overdue</em>: the job requests a slot elsewhere, while the requester keeps dialling the
  * silent worker. The attempt continues if that worker responds before another one provides a slot.
  * A worker that closes its connection and cannot be reached for a second has most likely died, so
- * it is overdue immediately. The timeouts of the attempt and of the job limit every wait.
+ * it is overdue immediately. The timeouts of the attempt and of the job limit these waits, but not
+ * the {@link #search} for a worker after the requester itself was away.
  *
  * <p>A job that may not be started again cannot fail over. It waits at least a minute for its
  * worker, and then fails.
  *
- * <p>The worker of this process is never silent, however busy the machine is. It has no lease, and
- * only the timeouts of the attempt and of the job limit the wait for it.
+ * <p>The worker of this process is never silent, however busy the machine is. It has no dial
+ * timeout and no lease. An award that it does not answer ends at the attempt's timeout, or else at
+ * the job's.
  */
 final class FailureDetector {
   /** The maximum time spent redialling the worker of an at-most-once job after a restart. */
   private static final Duration MAX_SEARCH = Duration.ofMinutes(10);
 
-  /** The minimum silence timeout for a job that may not be started again, or has a local worker. */
-  private static final Duration LONG_SILENCE = Duration.ofMinutes(1);
+  /** The minimum silence timeout for a job that may not be started again. */
+  private static final Duration MIN_LAST_START_TIMEOUT = Duration.ofMinutes(1);
 
   /** The time limit in an award that is resent after the job's timeout. It must be positive. */
   private static final Duration MIN_WORK_TIME = Duration.ofMillis(1);
@@ -155,6 +157,10 @@ final class FailureDetector {
     }
   }
 
+  /**
+   * When an unanswered dial fails. The local worker gets the whole attempt timeout, and at least as
+   * long as any other worker.
+   */
   private Instant answerDue(Attempt attempt) {
     Instant usual = now().plus(config.dialTimeout());
     return attempt.isLocal
@@ -201,15 +207,11 @@ final class FailureDetector {
   void renewLease(Attempt attempt) {
     attempt.heardAt = now();
     heardAt = now();
-    if (attempt.isLocal) {
-      // Only a bug can silence this worker. Even then the job must not wait for ever.
-      attempt.dueAt = min(max(timeoutOf(attempt), now().plus(LONG_SILENCE)), expiry(attempt));
-    } else {
-      // The attempt timeout limits the wait for a silent worker, but a responsive worker always
-      // gets a full lease.
-      Instant latest = max(timeoutOf(attempt), now().plus(config.lease()));
-      attempt.dueAt = min(now().plus(silenceTimeout(attempt)), latest);
-    }
+    // The attempt timeout limits the wait for a silent worker, but a responsive worker always gets
+    // a full lease.
+    Instant latest = max(timeoutOf(attempt), now().plus(config.lease()));
+    attempt.dueAt =
+        attempt.isLocal ? expiry(attempt) : min(now().plus(silenceTimeout(attempt)), latest);
   }
 
   /**
@@ -266,7 +268,9 @@ final class FailureDetector {
   private Duration silenceTimeout(Attempt attempt) {
     Duration worked = Duration.between(attempt.start(now()), now());
     Duration silenceTimeout = max(config.lease(), worked.dividedBy(RUN_TIME_DIVISOR));
-    return mayStartAgain.getAsBoolean() ? silenceTimeout : max(silenceTimeout, LONG_SILENCE);
+    return mayStartAgain.getAsBoolean()
+        ? silenceTimeout
+        : max(silenceTimeout, MIN_LAST_START_TIMEOUT);
   }
 
   private Instant timeoutOf(Attempt attempt) {

@@ -229,6 +229,12 @@ final class JobFixture {
     return step(attempts::deadlineReached);
   }
 
+  /** Time passes while the requester's process gets no processor. */
+  JobFixture stalled(Duration time) {
+    now = now.plus(time);
+    return step(() -> attempts.processStalled(time));
+  }
+
   /** Time passes for a requester that is awake: each timer goes off in its turn. */
   JobFixture during(Duration wait) {
     Instant end = now.plus(wait);

@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -248,6 +249,13 @@ class PatienceTest {
   }
 
   @Test
+  void searchIsExtendedByAStallOfTheRequester() {
+    JobFixture job = running(options().timeout(MINUTE)).restarted(HOUR).stalled(SECOND);
+
+    assertThat(patienceLeft(job)).isEqualTo(MINUTE);
+  }
+
+  @Test
   void jobPastItsTimeoutExpiresAtOnceIfItsWorkerHasLostIt() {
     JobFixture job = running(options().timeout(MINUTE)).restarted(HOUR);
 
@@ -297,23 +305,19 @@ class PatienceTest {
 
   // The requester's own worker
 
-  @Test
-  void localWorkerHasNoDialTimeoutAndNoLease() {
-    JobFixture job = local(options()).after(HOUR).confirmed(1).after(HOUR);
+  @ParameterizedTest
+  @CsvSource(
+      value = {"none", "PT2H"},
+      nullValues = "none")
+  void localWorkerHasNoDialTimeoutAndNoLease(@Nullable Duration attemptTimeout) {
+    JobFixture job = local(options().attemptTimeout(attemptTimeout)).after(HOUR).confirmed(1);
+
+    job.after(HOUR.multipliedBy(3));
 
     assertThat(job.history()).noneMatch(JobEvent.AttemptEnded.class::isInstance);
-
     assertThat(job.history()).noneMatch(JobEvent.ContactChanged.class::isInstance);
     assertThat(job.story()).filteredOn(line -> line.startsWith("dial")).hasSize(1);
     assertThat(job.result(1, REQUESTER).outcome().status()).isEqualTo(JobStatus.SUCCEEDED);
-  }
-
-  @Test
-  void localWorkerThatHasForgottenAnAttemptLosesItAtItsTimeout() {
-    JobFixture job = local(options().attemptTimeout(WORK)).confirmed(1).whenDue();
-
-    assertThat(job.now).isEqualTo(START.plus(WORK));
-    assertThat(job.isWaiting()).isTrue();
   }
 
   @Test

@@ -13,7 +13,8 @@ import tools.jackson.databind.ser.ValueSerializerModifier;
 
 /**
  * A Jackson module that omits the properties which a class excludes from deserialization, for
- * example with {@code @JsonProperty(access = READ_ONLY)}.
+ * example with {@code @JsonProperty(access = READ_ONLY)}. Only the checks for lost values and
+ * subclasses use it, so a stored payload still has those properties.
  */
 final class OmitReadOnlyModule extends SimpleModule {
   OmitReadOnlyModule(DeserializationConfig reading) {

@@ -59,7 +59,7 @@ public final class Discovery implements AutoCloseable {
 
   private static final Duration DIAL_LIMIT = Duration.ofSeconds(10);
 
-  /** The longest time between two dials of a configured or previously connected peer. */
+  /** The longest time between two dials of a bootstrap address. */
   public static final Duration MAX_DIAL_INTERVAL = DIAL_LIMIT.plus(Source.MAX_BACKOFF);
 
   private static final Duration RESOLVE_INTERVAL = Duration.ofSeconds(30);
