@@ -50,6 +50,9 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
   /** The jobs in open transactions, each with the thread that submitted it. */
   private final Map<JobId, Thread> open = new ConcurrentHashMap<>();
 
+  /** The suspended transactions that have deferred a cancellation, with their threads. */
+  private final Map<Transaction, Thread> suspendedCancellations = new ConcurrentHashMap<>();
+
   /**
    * A job submitted in a transaction. It may since have been rolled back to a savepoint that Spring
    * does not manage.
@@ -85,7 +88,12 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
    */
   private enum Exclusive {
     CANCELLATION,
-    UNIQUE_KEY
+    UNIQUE_KEY;
+
+    static final String ADVICE =
+        "A transaction cannot both cancel a job and submit one with a uniqueKey, because the new"
+            + " job could be dropped as a duplicate of the cancelled one. Leave out the"
+            + " uniqueKey, or make both calls after the commit.";
   }
 
   private record Savepoint(int jobs, int changes, @Nullable Exclusive exclusive) {
@@ -102,6 +110,7 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
    * application's database. Returns the same response as a direct submission to the peer.
    */
   Submission submit(JobRequest request) {
+    requireNoSuspendedCancellation(request);
     if (!isInTransaction()) {
       return submitImmediately(request);
     }
@@ -112,6 +121,17 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
       transaction().use(Exclusive.UNIQUE_KEY);
     }
     return submitInTransaction(request);
+  }
+
+  /**
+   * Refuses a unique key if a transaction around the caller's, as with {@code REQUIRES_NEW}, will
+   * cancel a job. See {@link Exclusive}.
+   */
+  void requireNoSuspendedCancellation(JobRequest request) {
+    Assert.state(
+        request.options().uniqueKey() == null
+            || !suspendedCancellations.containsValue(Thread.currentThread()),
+        Exclusive.ADVICE);
   }
 
   /**
@@ -225,12 +245,20 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
     private boolean isCommitted;
 
     void use(Exclusive call) {
-      Assert.state(
-          exclusive == null || exclusive == call,
-          "A transaction cannot both cancel a job and submit one with a uniqueKey, because the new"
-              + " job could be dropped as a duplicate of the cancelled one. Leave out the"
-              + " uniqueKey, or make both calls after the commit.");
+      Assert.state(exclusive == null || exclusive == call, Exclusive.ADVICE);
       exclusive = call;
+    }
+
+    @Override
+    public void suspend() {
+      if (exclusive == Exclusive.CANCELLATION && !isCommitted) {
+        suspendedCancellations.put(this, Thread.currentThread());
+      }
+    }
+
+    @Override
+    public void resume() {
+      suspendedCancellations.remove(this);
     }
 
     @Override

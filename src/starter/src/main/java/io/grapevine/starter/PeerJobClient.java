@@ -242,6 +242,10 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
     if (requests.isEmpty() || transaction().isPresent()) {
       return requests.stream().map(this::submit).toList();
     }
+    parts
+        .get()
+        .transactions()
+        .ifPresent(it -> requests.forEach(it::requireNoSuspendedCancellation));
     return switch (callStore(() -> service().submitAll(requests))) {
       case BulkSubmission.Accepted(List<Job> all, var _) ->
           all.stream().map(job -> ClientViews.id(job.id())).toList();

@@ -210,6 +210,30 @@ abstract class TransactionsContract {
     assertThat(status(old)).isEqualTo(JobStatus.SCHEDULED);
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      ints = {
+        TransactionDefinition.PROPAGATION_REQUIRES_NEW,
+        TransactionDefinition.PROPAGATION_NOT_SUPPORTED
+      })
+  void uniqueKeyIsRefusedWhileASuspendedTransactionHasACancellation(int propagation) {
+    JobBuilder unique = reminder().uniqueKey("suspended " + propagation);
+    JobId old = unique.submit();
+    TransactionTemplate inner = with(propagation);
+
+    transaction.executeWithoutResult(
+        _ -> {
+          jobs.cancel(old);
+          assertThatIllegalStateException()
+              .isThrownBy(() -> inner.execute(_ -> unique.submit()))
+              .withMessageContaining("after the commit");
+          assertThatIllegalStateException()
+              .isThrownBy(() -> inner.execute(_ -> jobs.submitAll(List.of(unique))));
+        });
+
+    assertThat(unique.submit()).isNotEqualTo(old);
+  }
+
   @Test
   void changesToSchedulesTakeEffectInTheirOrderAfterTheCommit() {
     yearly("former");
