@@ -72,12 +72,14 @@ class Program:
         self.lines: list[str] = []
         self._has_ended = False
         self._changed = threading.Condition()
+        self.reading = threading.Event()  # Clear this to stall the reader of the output.
+        self.reading.set()
         self._reader = threading.Thread(target=self._read, daemon=True)
         self._reader.start()
 
     def _read(self) -> None:
         assert self.process.stdout
-        while not self._has_ended:
+        while not self._has_ended and self.reading.wait(PATIENCE):
             line = self.process.stdout.readline()
             print(line, end="")
             with self._changed:

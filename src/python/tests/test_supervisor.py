@@ -122,6 +122,12 @@ def test_malformed_request_does_no_harm(shared: Supervisor) -> None:
     assert shared.http.post("unknown").status_code == 404
 
 
+def test_output_of_a_task_also_reaches_the_worker_with_the_id_of_its_job(shared: Supervisor) -> None:
+    run(shared, "logging.warning('declined'); print('half', end=''); print(' a line', end='')")
+    assert "script job-1 | WARNING" in shared.expect("declined")
+    assert shared.expect("half a line").endswith("script job-1 | half a line\n")
+
+
 def test_async_task_gets_and_returns_a_model(shared: Supervisor) -> None:
     assert shared.call("double-price", {"price": 2}).result == {"price": 4, "note": None}
 

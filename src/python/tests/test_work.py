@@ -2,6 +2,7 @@
 
 import asyncio
 import os
+import re
 import signal
 import subprocess
 import time
@@ -223,3 +224,33 @@ def test_reload_option_follows_a_helper_shows_a_failure_and_adds_a_task(tmp_path
 def test_log_names_the_configured_command_that_is_left_out(peer: Program) -> None:
     assert "--grapevine.worker.work-types=" in peer.expect("The work type thumb is configured")
     assert sum("is configured, but" in line for line in peer.lines) == 1
+
+
+LOUD = """
+from grapevine import task
+
+@task(max_attempts=1)
+def loud(fails: bool):
+    for _ in range(600):
+        print("x" * 10_000)
+    assert not fails
+    return "done"
+"""
+
+
+def test_stalled_reader_of_the_output_stops_no_job(tmp_path: Path) -> None:
+    (tmp_path / "tasks.py").write_text(LOUD)
+    settings = "--server.port=0", "--grapevine.access.open=true", *ON_LOOPBACK
+    with grapevine(tmp_path, "work", "tasks.py", *settings) as worker:
+        address = re.search(r"http://[^/ ]+", worker.expect("without a key"))
+        assert address
+        worker.reading.clear()
+        try:
+            with Client(address[0]) as client:
+                for _ in range(3):  # The peer logs each failure.
+                    with pytest.raises(JobFailed):
+                        client.submit("loud", True).result(PATIENCE / 4)
+                assert client.submit("loud", False).result(PATIENCE / 4) == "done"
+        finally:
+            worker.reading.set()
+        worker.expect("lines were dropped")

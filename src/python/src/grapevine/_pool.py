@@ -17,8 +17,10 @@ from typing import Any
 
 from grapevine._forms import Body
 from grapevine._messages import LENGTH, Call, Cause, Description, Failure, Program, Progress, Ready, frame
+from grapevine._output import report, stderr
 
 MAX_LOG_LENGTH = 64 * 1024
+MAX_LINE_LENGTH = 16 * 1024
 KILL_SECONDS = 5
 MAX_IMPORT_BACKOFF_SECONDS = 60
 IMPORTING = "a new Python process is importing the tasks"
@@ -59,6 +61,20 @@ class Run:
         self.progress: Progress | None = None
         self.outcome: asyncio.Future[Body | Failure] = asyncio.get_running_loop().create_future()
         self.is_cancelled = False
+        self._unfinished_line = ""
+
+    def add_output(self, text: str) -> None:
+        """Appends to the job's log, and copies each complete line to the worker's output."""
+        self.log = (self.log + text)[-MAX_LOG_LENGTH:]
+        *lines, self._unfinished_line = (self._unfinished_line + text).split("\n")
+        report(*(f"{self.call.task} {self.call.job} | {line}" for line in lines))
+        if len(self._unfinished_line) > MAX_LINE_LENGTH:
+            self.end_line()
+
+    def end_line(self) -> None:
+        if self._unfinished_line:
+            report(f"{self.call.task} {self.call.job} | {self._unfinished_line}")
+            self._unfinished_line = ""
 
     def cancel(self) -> None:
         """Interrupts the function, and kills its processes if it is still running five seconds later."""
@@ -122,6 +138,7 @@ class Slot:
         while isinstance(message := await self._receive(), Progress):
             run.progress = message
         self._run = None
+        run.end_line()
         assert isinstance(message, Body | Failure)
         return message
 
@@ -172,9 +189,9 @@ class Slot:
         if not data:
             asyncio.get_running_loop().remove_reader(self._output)
         elif self._run:
-            self._run.log = (self._run.log + text)[-MAX_LOG_LENGTH:]
+            self._run.add_output(text)
         else:
-            print(text, end="", file=sys.stderr, flush=True)
+            stderr.write(text)
 
 
 def describe_exit(code: int) -> str:
@@ -328,7 +345,3 @@ def layout(tasks: dict[str, Description]) -> dict[str, Any]:
         )
         for name, it in tasks.items()
     }
-
-
-def report(line: str) -> None:
-    print(time.strftime("%Y-%m-%d %H:%M:%S"), line, file=sys.stderr, flush=True)

@@ -25,6 +25,7 @@ from pathlib import Path
 
 from grapevine._forms import JSON, PIPED, Body
 from grapevine._messages import Call, Cause, Failure, Program
+from grapevine._output import report
 from grapevine._paths import read_payload
 from grapevine._pool import (
     KILL_SECONDS,
@@ -35,7 +36,6 @@ from grapevine._pool import (
     TasksChanged,
     in_background,
     path_of,
-    report,
 )
 
 POLL_SECONDS = 0.5
@@ -276,7 +276,8 @@ def main() -> None:
     try:
         asyncio.run(supervise(endpoints))
     except ImportFailed as failure:
-        sys.exit(str(failure))
+        report(str(failure))
+        sys.exit(1)
 
 
 if __name__ == "__main__":

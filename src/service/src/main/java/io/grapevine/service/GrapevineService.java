@@ -41,6 +41,9 @@ public class GrapevineService {
     application.addInitializers(
         it -> it.getBeanFactory().registerSingleton("grapevinePythonTasks", tasks));
     ConfigurableApplicationContext context = application.run(settings);
+    if (!tasks.equals(PythonTasks.NONE)) {
+      NonBlockingConsole.install();
+    }
     Peer peer = context.getBean(Peer.class);
     Thread hook = new Thread(() -> abortDrainOnNextSignal(peer));
     Runtime.getRuntime().addShutdownHook(hook);
