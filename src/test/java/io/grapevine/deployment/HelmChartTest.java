@@ -402,6 +402,8 @@ class HelmChartTest {
   void severalRequestersNeedPostgres() {
     assertThat(refusal("requester.replicas=2")).contains("requester.replicas", "Set storage.url");
     assertRefused("requester.replicas=2,storage.url=jdbc:sqlite:jobs.db", "/storage/url");
+    // The value is not kept in a Secret, so it must not have a password.
+    assertRefused("storage.url=postgres://ada:hush@db/jobs", "/storage/url");
     assertThat(one(render("postgres"), "StatefulSet").at("/spec/replicas").asInt()).isEqualTo(2);
   }
 

@@ -100,7 +100,7 @@ final class EmbeddedDefaults implements Closeable {
         storePool != null
             && dataSource != null
             && databaseOf(dataSource).equals(databaseOf(storePool));
-    boolean isShared = storePool != null || (store != null && store.startsWith("jdbc:postgresql:"));
+    boolean isShared = storePool != null || (store != null && Database.isPostgres(store.strip()));
 
     Path identity;
     if (isTest) {

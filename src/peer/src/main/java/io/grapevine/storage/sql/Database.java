@@ -160,7 +160,7 @@ public final class Database implements AutoCloseable {
       Path file = SqliteFile.of(config.url());
       return openFile(file, config, wrapper, SqliteFile.lock(file));
     }
-    if (config.url().startsWith(Postgres.URL)) {
+    if (isPostgres(config.url())) {
       PGSimpleDataSource source = Postgres.source(config);
       String name = Postgres.name(source);
       String schema = Postgres.schema(config);
@@ -179,7 +179,13 @@ public final class Database implements AutoCloseable {
       return new Database(parser, name, writing, tables, config, isPooled, () -> {});
     }
     throw new StoreException(
-        "grapevine.storage.url must start with jdbc:sqlite: or jdbc:postgresql:, or be 'memory'");
+        "grapevine.storage.url must start with jdbc:sqlite:, jdbc:postgresql: or postgres://, or be"
+            + " 'memory'");
+  }
+
+  /** Whether a URL names a PostgreSQL database, as a JDBC URL or as {@code postgres://...}. */
+  public static boolean isPostgres(String url) {
+    return Postgres.isUrl(url);
   }
 
   /**

@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Connection settings and limits of a database.
  *
- * @param url {@code jdbc:sqlite:} and the path of a file, or {@code jdbc:postgresql://host/name}
+ * @param url {@code jdbc:sqlite:} and the path of a file, {@code jdbc:postgresql://host/name}, or
+ *     {@code postgres://user:password@host/name}
  * @param user the user name, or null for SQLite or if the server requires none
  * @param password the password, or null for SQLite or if the server requires none
  * @param schema the PostgreSQL schema for the tables; null for the URL's {@code currentSchema}, or

@@ -9,7 +9,10 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
 import java.util.StringJoiner;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
 import org.postgresql.PGConnection;
@@ -57,16 +60,52 @@ final class Postgres {
   private static final Pattern ADDRESS =
       Pattern.compile(URL + "(//(([\\w.-]+|\\[[\\w:.%]+])(:\\d+)?,?)*+/)?[^/:;=&@\\s]*");
 
+  /**
+   * Matches libpq's connection URI (PostgreSQL manual, section 32.1.1.2). A slash or a question
+   * mark in the password must be percent-encoded. Otherwise a part of the password would be taken
+   * for the server's address, which messages show, so no {@code @} may follow that address.
+   */
+  private static final Pattern LIBPQ_URI =
+      Pattern.compile(
+          "postgres(?:ql)?://(?:(?<user>[^:/?]*)(?::(?<password>[^/?]*))?@)?"
+              + "(?<hosts>[^/?@]+)(?:/(?<database>[^?@]*))?(?:\\?(?<parameters>[^@]*))?");
+
+  /** The parameters that libpq and the JDBC driver name differently. */
+  private static final Map<String, String> LIBPQ_NAMES =
+      Map.of("channel_binding", "channelBinding", "connect_timeout", "connectTimeout");
+
   private Postgres() {}
 
+  static boolean isUrl(String url) {
+    return url.startsWith(URL) || url.startsWith("postgres://") || url.startsWith("postgresql://");
+  }
+
+  /** Converts a libpq URI, as hosting providers give it, to a JDBC URL. */
+  private static String toJdbc(String url) {
+    // A plus sign is a space only in a JDBC URL.
+    Matcher uri = LIBPQ_URI.matcher(url.replace("+", "%2B"));
+    if (!uri.matches()) {
+      throw new IllegalArgumentException();
+    }
+    StringBuilder jdbc = new StringBuilder(URL + "//" + uri.group("hosts") + "/");
+    jdbc.append(requireNonNullElse(uri.group("database"), "")).append('?');
+    for (String name : List.of("user", "password")) {
+      if (uri.group(name) != null) {
+        jdbc.append(name).append('=').append(uri.group(name).replace("&", "%26")).append('&');
+      }
+    }
+    return jdbc + requireNonNullElse(uri.group("parameters"), "");
+  }
+
   /**
-   * Parses the JDBC URL. The parameters are set individually, because the driver logs URLs that it
+   * Parses the URL. The parameters are set individually, because the driver logs URLs that it
    * cannot parse, which could leak the password.
    */
   private static PGSimpleDataSource parse(DatabaseConfig config) {
     PGSimpleDataSource source = new PGSimpleDataSource();
-    String[] parts = config.url().split("\\?", 2);
     try {
+      String url = config.url().startsWith(URL) ? config.url() : toJdbc(config.url());
+      String[] parts = url.split("\\?", 2);
       if (!ADDRESS.matcher(parts[0]).matches()) {
         throw new IllegalArgumentException();
       }
@@ -77,11 +116,10 @@ final class Postgres {
       source.setSocketTimeout(SOCKET_TIMEOUT_SECONDS);
       for (String parameter : (parts.length == 1 ? "" : parts[1]).split("&", -1)) {
         String[] pair = parameter.split("=", 2);
-        PGProperty property = PGProperty.forName(pair[0]);
+        PGProperty property = PGProperty.forName(LIBPQ_NAMES.getOrDefault(pair[0], pair[0]));
         String value = pair.length == 1 ? "" : URLDecoder.decode(pair[1], UTF_8);
         // If the URL uses a wrong parameter separator, the password ends up in another parameter's
-        // value, which error
-        // messages may quote.
+        // value, which error messages may quote.
         if (property != PGProperty.PASSWORD && value.contains("password=")) {
           throw new IllegalArgumentException();
         }
@@ -92,7 +130,8 @@ final class Postgres {
     } catch (IllegalArgumentException _) {
       throw new StoreException(
           "grapevine.storage.url is not a valid PostgreSQL URL, such as"
-              + " jdbc:postgresql://host:5432/grapevine");
+              + " jdbc:postgresql://host:5432/grapevine or postgres://user:password@host/grapevine."
+              + " Percent-encode the characters %, /, ? and @ in a password or a parameter.");
     }
     return source;
   }
@@ -226,7 +265,8 @@ final class Postgres {
   static StoreException cannotOpen(String name, SQLException failure) {
     String advice =
         switch (state(failure)) {
-          case "28P01", "08004" -> "Check grapevine.storage.user and grapevine.storage.password.";
+          case "28P01", "08004" ->
+              "Check grapevine.storage.user and grapevine.storage.password, or those in the URL.";
           case "28000" ->
               "Check grapevine.storage.user, and that the server's pg_hba.conf allows that user to"
                   + " connect from this machine.";

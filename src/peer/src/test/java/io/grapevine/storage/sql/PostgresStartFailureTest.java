@@ -7,11 +7,12 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.List;
+import org.assertj.core.util.Throwables;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What an operator reads when the database in the settings is not to be had. */
 @Tag("slow")
@@ -27,7 +28,7 @@ class PostgresStartFailureTest {
         server.strangersUrl("postgres"),
         "The store 127.0.0.1:%d/postgres cannot be opened: FATAL: password authentication failed"
             + " for user \"stranger\". Check grapevine.storage.user and"
-            + " grapevine.storage.password.");
+            + " grapevine.storage.password, or those in the URL.");
   }
 
   @Test
@@ -66,19 +67,33 @@ class PostgresStartFailureTest {
             + " characters. Use a database that was created with ENCODING 'UTF8'.");
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "jdbc:postgresql://ada:hush@127.0.0.1/db",
+        "jdbc:postgresql://127.0.0.1:1/db;password=hush",
+        "jdbc:postgresql://127.0.0.1:1/db?user=ada;password=hush",
+        "jdbc:postgresql://127.0.0.1:1/db?password=hush%",
+        "postgres://ada:hush%@127.0.0.1:1/db",
+        "postgres://ada:12/hush@127.0.0.1:1/db",
+        "postgres://ada:12?hush@127.0.0.1:1/db",
+        "postgres://ada:hu@sh/@127.0.0.1:1/db",
+        "postgres://ada:hush/db"
+      })
+  void misplacedPasswordIsInNoError(String url) {
+    assertThatThrownBy(() -> Database.open(DatabaseConfig.of(url)).close())
+        .hasMessageStartingWith("grapevine.storage.url is not a valid PostgreSQL URL")
+        .hasMessageNotContaining("hush")
+        .hasNoCause();
+  }
+
   @Test
-  void misplacedPasswordIsInNoError() {
-    for (String rest :
-        List.of(
-            "ada:hush@127.0.0.1/db",
-            "127.0.0.1:1/db;password=hush",
-            "127.0.0.1:1/db?user=ada;password=hush",
-            "127.0.0.1:1/db?password=hush%")) {
-      assertRefused(
-          "jdbc:postgresql://" + rest,
-          "grapevine.storage.url is not a valid PostgreSQL URL, such as"
-              + " jdbc:postgresql://host:5432/grapevine");
-    }
+  void wrongPasswordInAUriIsInNoError() {
+    String url = "postgres://stranger:hush@127.0.0.1:%d/postgres".formatted(server.port());
+
+    assertThatThrownBy(() -> Database.open(DatabaseConfig.of(url)).close())
+        .hasMessageContaining("password authentication failed for user \"stranger\"")
+        .satisfies(failure -> assertThat(Throwables.getStackTrace(failure)).doesNotContain("hush"));
   }
 
   @ParameterizedTest

@@ -12,9 +12,9 @@ import org.springframework.util.unit.DataSize;
  * Where jobs are stored, and for how long.
  *
  * @param url where jobs are stored: jdbc:sqlite: followed by a file that only this peer uses,
- *     jdbc:postgresql://host/name for a database that several requesters can share, or memory to
- *     keep at most 100 000 waiting and 10 000 finished jobs in a temporary file until the peer
- *     stops
+ *     jdbc:postgresql://host/name or postgres://user:password@host/name for a database that several
+ *     requesters can share, or memory to keep at most 100 000 waiting and 10 000 finished jobs in a
+ *     temporary file until the peer stops
  * @param user user name for the PostgreSQL database
  * @param password password for the PostgreSQL database
  * @param schema PostgreSQL schema that contains the tables; defaults to grapevine
@@ -49,7 +49,7 @@ public record StorageProperties(
   public static final String DEFAULT_FILE = "data/grapevine.db";
 
   public DatabaseConfig toDatabase() {
-    return DatabaseConfig.of(url, user, password).inSchema(schema);
+    return DatabaseConfig.of(url.strip(), user, password).inSchema(schema);
   }
 
   public JobStoreConfig toJobStore() {
