@@ -213,7 +213,7 @@ class ServiceSettingsIT {
             "--grapevine.identity.key-file=" + data.resolve("peer.key"),
             "--grapevine.dashboard.address=127.0.0.2",
             "--grapevine.dashboard.port=" + port,
-            "--grapevine.dashboard.key=" + KEY,
+            "--grapevine.dashboard.key=" + KEY + "\n",
             "--grapevine.dashboard.allowed-hosts=shop.example.com")) {
       assertThat(statusLine(address, port, "shop.example.com", KEY)).contains("200");
       assertThat(statusLine(address, port, "shop.example.com", KEY + "x")).contains("401");

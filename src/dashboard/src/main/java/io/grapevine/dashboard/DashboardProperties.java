@@ -26,10 +26,14 @@ public record DashboardProperties(
     @Bounds(min = 0, max = 65_535) @Nullable Integer port,
     @DefaultValue("127.0.0.1") String address,
     @Matches(
-            regexp = "[A-Za-z0-9._~+/-]{16,}=*",
+            regexp = "\\s*[A-Za-z0-9._~+/-]{16,}=*\\s*",
             message = "must be at least 16 letters, digits or characters of -._~+/")
         @Nullable String key,
     @DefaultValue List<String> allowedHosts) {
+
+  public DashboardProperties {
+    key = key == null ? null : key.strip();
+  }
 
   /** Translates these settings to the property names that the service uses. */
   Map<String, Object> forService(Path keyFile) {

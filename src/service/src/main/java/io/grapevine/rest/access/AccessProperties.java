@@ -65,6 +65,10 @@ public record AccessProperties(
    * @param right what the client may do
    */
   public record Key(@Nullable String key, @DefaultValue("read") AccessLevel right) {
+    /** Strips the key, because one from a file or a Kubernetes Secret often ends in a newline. */
+    public Key {
+      key = key == null ? null : key.strip();
+    }
 
     /** Omits the key, so that it cannot leak into logs. */
     @Override

@@ -29,6 +29,11 @@ class AccessKeysTest {
   }
 
   @Test
+  void keyLosesTheWhitespaceAtItsEnds() {
+    assertThat(new Access(properties(false, key(" " + KEY + "\r\n"))).find(KEY)).isNotNull();
+  }
+
+  @Test
   void keyThatAllUsersMayReadStopsTheStart() throws IOException {
     SecretFile.replace(file(), KEY.getBytes(UTF_8));
     Files.setPosixFilePermissions(file(), PosixFilePermissions.fromString("rw-r--r--"));
