@@ -128,7 +128,7 @@ class FailedJobIT {
                 "--grapevine.identity.key-file=" + folder.resolve("peer.key"))) {
       var _ = shop.getBean(JobClient.class).submit("letter", "Ada");
       String key = Files.readString(folder.resolve("dashboard.key")).strip();
-      browser.open(awaitAddress("The dashboard is at", log::getAll) + "#/jobs");
+      browser.open(awaitAddress("The dashboard is at", log::getAll));
       browser.see("dashboard.key");
       browser.fill("Key", key);
       browser.click("Log in");

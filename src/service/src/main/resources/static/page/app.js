@@ -1,6 +1,7 @@
 // The entry point: routes the URL to a view and renders the navigation.
 
 import { get, logIn, logOut } from './api.js';
+import { isDashboard } from './dashboard.js';
 import { h, render } from './dom.js';
 import * as add from './add.js';
 import * as home from './home.js';
@@ -30,6 +31,8 @@ const PAGES = [
   ['rewards', 'Rewards'],
 ];
 const LOGIN = '#login=';
+/** The page for an address without a route. An application usually has one machine, so its jobs are of more interest. */
+const FIRST_PAGE = link(isDashboard ? 'jobs' : '');
 
 const main = document.getElementById('main');
 let session = { rights: [] };
@@ -42,12 +45,15 @@ const may = right => session.rights.includes(right);
 async function route() {
   if (location.hash.startsWith(LOGIN)) {
     const code = location.hash.slice(LOGIN.length);
-    history.replaceState(null, '', link(''));
+    history.replaceState(null, '', FIRST_PAGE);
     await enter(code);
     return;
   }
   if (isAsking) {
     return;
+  }
+  if (!location.hash) {
+    history.replaceState(history.state, '', FIRST_PAGE);
   }
   const { path, parameters } = current();
   const [name = '', id] = path;

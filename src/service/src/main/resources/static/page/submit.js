@@ -2,6 +2,7 @@
 
 import { call, get, getBlob, uniqueKey } from './api.js';
 import { readStored } from './content.js';
+import { isDashboard } from './dashboard.js';
 import { h, render } from './dom.js';
 import { essence } from './files.js';
 import { bytes, exactly, hash, indentedJson, milliseconds } from './format.js';
@@ -40,7 +41,8 @@ export async function show({ element, parameters, signal, may }) {
 
   const body = () => {
     if (files.size) {
-      throw new Error(`This job has files. To submit it from a terminal, use: grapevine submit ${name} NAME=@FILE`);
+      const command = `To submit it from a terminal, use: grapevine submit ${name} NAME=@FILE`;
+      throw new Error(`This job has files. ${isDashboard ? 'Submit it from this page, or from your application.' : command}`);
     }
     return requestBody(name, payload.text(), options.read());
   };

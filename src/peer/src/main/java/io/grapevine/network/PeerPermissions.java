@@ -88,7 +88,8 @@ public final class PeerPermissions implements AutoCloseable {
     String types = rights.types().stream().map(WorkType::name).collect(Collectors.joining(" "));
     return Optional.of(
         "its worker's invitation does not allow it to return children. If you trust it to choose"
-            + " payloads for other machines, run: "
+            + " payloads for other machines, allow that with PUT /api/v1/network/members/ID/types,"
+            + " or run: "
             + "grapevine allow %s --children %s"
                 .formatted(rights.isPool() ? rights.pool() : worker, types));
   }
@@ -119,7 +120,7 @@ public final class PeerPermissions implements AutoCloseable {
     return members.rightsOf(worker).filter(Rights::isFull).isPresent()
         ? "it has no lease in the store"
         : "its invitation does not include this work type; an administrator can add it with"
-            + " grapevine allow";
+            + " PUT /api/v1/network/members/ID/types or grapevine allow";
   }
 
   /** Removes the work types and capabilities that the announcing peer is not allowed to offer. */

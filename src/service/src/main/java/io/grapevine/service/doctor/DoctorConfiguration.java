@@ -6,6 +6,7 @@ import io.grapevine.doctor.FailedJoin;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.network.membership.Membership;
+import io.grapevine.rest.access.DashboardMode;
 import io.grapevine.service.doctor.EndpointCheck.Server;
 import io.grapevine.service.settings.HttpProperties;
 import io.grapevine.starter.Peer;
@@ -22,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
@@ -46,7 +48,8 @@ public class DoctorConfiguration {
       IdentityProperties identity,
       NetworkProperties network,
       PeerProperties own,
-      HttpProperties http) {
+      HttpProperties http,
+      Optional<DashboardMode> dashboard) {
     Path data = identity.keyFile().toAbsolutePath().resolveSibling("");
     PeerCoordination service = peer.coordination();
     List<Server> servers = new ArrayList<>();
@@ -66,7 +69,8 @@ public class DoctorConfiguration {
                     () -> service.workers().stream().map(one -> one.announcement().peer()).toList(),
                     network.bootstrap(),
                     new FailedJoin(data),
-                    InstantSource.system())
+                    InstantSource.system(),
+                    dashboard.isEmpty())
                 : new BootstrapCheck(peer.host(), network.bootstrap()),
             new EndpointCheck(servers),
             new QuarantineCheck(service, service.names()),

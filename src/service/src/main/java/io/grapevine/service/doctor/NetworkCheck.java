@@ -42,6 +42,8 @@ import java.util.stream.Stream;
  *
  * @param announcedPeers the peers that have announced themselves recently, and are therefore online
  * @param bootstrap the configured bootstrap addresses
+ * @param hasCommand whether advice may use the command {@code grapevine}, which an application
+ *     lacks
  */
 record NetworkCheck(
     Host host,
@@ -50,7 +52,8 @@ record NetworkCheck(
     Supplier<List<PeerId>> announcedPeers,
     List<Multiaddr> bootstrap,
     FailedJoin join,
-    InstantSource clock)
+    InstantSource clock,
+    boolean hasCommand)
     implements Finding.Check {
   /** Maximum number of peers queried per check. */
   private static final int MAX_PEERS = 16;
@@ -84,8 +87,10 @@ record NetworkCheck(
           Finding.error(
               "network",
               "This machine was removed from its network.",
-              "To rejoin, run grapevine invite on an administrator, with this machine's work types"
-                  + " or --member, and grapevine serve --join here."));
+              hasCommand
+                  ? "To rejoin, run grapevine invite on an administrator, with this machine's work"
+                      + " types or --member, and grapevine serve --join here."
+                  : "To rejoin, set grapevine.network.invitation to a new invitation."));
       return found;
     }
     found.addAll(missed);
@@ -225,8 +230,12 @@ record NetworkCheck(
             .findFirst()
             .orElse(administrators.getFirst());
     List<String> joining = both.stream().filter(not(inviter::equals)).map(names::label).toList();
-    return "If it has a new address, run grapevine invite with work types or --member on %s, and grapevine serve --join on %s."
-        .formatted(names.label(inviter), String.join(" and ", joining));
+    String advice =
+        hasCommand
+            ? "If it has a new address, run grapevine invite with work types or --member on %s, and"
+                + " grapevine serve --join on %s."
+            : "If it has a new address, create an invitation on %s, and start %s with it.";
+    return advice.formatted(names.label(inviter), String.join(" and ", joining));
   }
 
   private Optional<IOException> connect(Multiaddr address) {
@@ -403,7 +412,10 @@ record NetworkCheck(
       if (sameName.size() > 1 && names.find(sameName.getFirst()).isPresent()) {
         String advice = "Start one of them with another grapevine.name.";
         for (PeerId off : sameName.stream().filter(not(online::contains)).limit(1).toList()) {
-          advice += " If one is an old installation, run: grapevine remove " + off;
+          advice +=
+              " If one is an old installation, "
+                  + (hasCommand ? "run: grapevine remove " : "remove the member ")
+                  + off;
         }
         String name = names.find(sameName.getFirst()).orElseThrow();
         String message = "%s machines have the name %s.".formatted(sameName.size(), name);

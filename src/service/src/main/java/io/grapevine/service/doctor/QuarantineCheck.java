@@ -25,8 +25,8 @@ record QuarantineCheck(CoordinationService service, PeerNames names) implements 
                     "work type " + it.type(),
                     "%s is in quarantine, because it keeps failing jobs that succeed on another machine. It gets only occasional trial jobs."
                         .formatted(names.label(it.worker())),
-                    "See its last error with grapevine workers, and fix the cause. One successful"
-                        + " trial ends the quarantine."))
+                    "See its last error in the list of workers or on the machine's page, and fix"
+                        + " the cause. One successful trial ends the quarantine."))
         .toList();
   }
 }

@@ -42,6 +42,7 @@ class NetworkCheckTest {
     private final PeerNames names;
     private final Host host;
     private volatile Duration clockError = Duration.ZERO;
+    boolean hasCommand = true;
     private final InstantSource clock = () -> Instant.now().plus(clockError);
     private List<Multiaddr> bootstrap = List.of();
 
@@ -79,7 +80,8 @@ class NetworkCheckTest {
 
     List<Finding> examine() {
       FailedJoin join = new FailedJoin(folder);
-      return new NetworkCheck(host, membership, names, List::of, bootstrap, join, clock).examine();
+      return new NetworkCheck(host, membership, names, List::of, bootstrap, join, clock, hasCommand)
+          .examine();
     }
 
     List<String> faults() {
@@ -164,6 +166,9 @@ class NetworkCheckTest {
 
     second.host.close();
     first.finds(".*grapevine remove " + second.keys.peerId());
+    first.hasCommand = false;
+    first.finds(".*remove the member " + second.keys.peerId());
+    assertThat(first.examine().toString()).doesNotContainPattern("grapevine [a-z]");
 
     first.membership.remove(second.keys.peerId());
     assertThat(first.faults()).isEmpty();
