@@ -10,6 +10,7 @@ import io.grapevine.work.WorkContext;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import jakarta.validation.constraints.Min;
+import jakarta.validation.constraints.NotNull;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -47,7 +48,10 @@ class WorkTypesSwaggerUiIT {
 
   record Printout(String summary, Path copy) {}
 
-  record Question(@Min(3) int copies, @Nullable LocalDate due) {}
+  record Question(
+      @NotNull @Min(3) Integer copies, @Nullable LocalDate due, @NotNull Customer customer) {}
+
+  record Customer(@NotNull String name, @Nullable String discountCode) {}
 
   static class Printer {
     @Bean
@@ -107,7 +111,10 @@ class WorkTypesSwaggerUiIT {
 
       String json = "#operations-work-submitQuote";
       browser.clickOn(json + " .opblock-summary-control");
-      assertThat(browser.textOf(json + " .body-param__text")).contains("\"copies\": 3", "\"due\"");
+      assertThat(browser.textOf(json + " .body-param__text"))
+          .contains("\"copies\": 3", "\"name\"")
+          .doesNotContain("due", "discountCode");
+      assertThat(browser.textOf(json + " .parameters")).doesNotContain("minutes");
 
       String untyped = "#operations-work-submitCopy";
       browser.clickOn(untyped + " .opblock-summary-control");

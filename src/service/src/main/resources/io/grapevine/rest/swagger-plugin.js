@@ -40,15 +40,28 @@ window.workTypesPlugin = system => {
   /** Returns a field's initial value. A list of files starts with one file input. */
   const blank = field => field.default ?? (field.items ? (field.items.format === 'binary' ? [''] : []) : '');
 
-  /** Swagger UI would fill a form with samples such as "string" and 0, which would replace the handler's defaults. */
+  /** Copies a schema without the members that are optional and have no default. */
+  const essential = ({ properties, items, anyOf, additionalProperties, ...rest }) => {
+    const kept = Object.entries(properties ?? {}).filter(([name, member]) => rest.required?.includes(name) || 'default' in member);
+    return {
+      ...rest,
+      ...(properties && { properties: Object.fromEntries(kept.map(([name, member]) => [name, essential(member)])) }),
+      ...(items && { items: essential(items) }),
+      ...(anyOf && { anyOf: anyOf.map(essential) }),
+    };
+  };
+
+  /** Swagger UI would fill a request with samples such as "string" and 0, which would replace the handler's defaults. */
   const sparing = usual => (source, mediaType, options, example) => {
-    const isForm = !mediaType || mediaType === 'multipart/form-data';
-    if (!source || !isForm || !options?.includeWriteOnly || example !== undefined || !isWorkTypes(system.specSelectors.url())) {
+    if (!source || !options?.includeWriteOnly || example !== undefined || !isWorkTypes(system.specSelectors.url())) {
       return usual(source, mediaType, options, example);
     }
     const schema = source.toJS?.() ?? source;
     if (!mediaType) {
       return blank(schema);
+    }
+    if (mediaType !== 'multipart/form-data') {
+      return usual(essential(schema), mediaType, options, example);
     }
     const fields = Object.entries(schema.properties ?? {});
     return JSON.stringify(Object.fromEntries(fields.map(([name, field]) => [name, blank(field)])));
