@@ -23,7 +23,7 @@ tags:
   - name: queues
     description: The job queue of each work type, which can be paused or rate-limited.
   - name: schedules
-    description: Submit a job at each tick of a cron expression.
+    description: Submit a job at each tick of a cron expression or an interval.
   - name: batches
     description: Submit thousands of items at once and stream their results.
   - name: files
@@ -1145,6 +1145,9 @@ paths:
               nightly:
                 summary: Every night at 03:00 Berlin time
                 value: {cron: "0 3 * * *", zone: Europe/Berlin, job: {type: echo, payload: {report: sales}}}
+              interval:
+                summary: Every 45 minutes
+                value: {every: 45m, job: {type: echo, payload: {sync: orders}}}
         required: true
       responses:
         "200":
@@ -1943,7 +1946,7 @@ components:
     BatchAttemptTimeout:
       name: attemptTimeout
       in: query
-      description: Timeout for each attempt of the job or an item, such as PT30S or 2h; 10 minutes by default.
+      description: Timeout for each attempt of the job or an item, such as PT30S or 2h. The default depends on the work type.
       schema: {$ref: "#/components/schemas/TimeLimit"}
     BatchPriority:
       name: priority
@@ -3310,7 +3313,9 @@ components:
         maxAttempts:
           type: [integer, "null"]
           format: int32
-          description: "Maximum number of attempts. Default: 3, or the peer's limit if that is lower."
+          description: >-
+            Maximum number of attempts. Unless the work type or its queue sets another default, it is 3, or the peer's
+            limit if that is lower.
           examples: [3]
           maximum: 2147483647
           minimum: 1
@@ -3336,8 +3341,8 @@ components:
         attemptTimeout:
           type: [string, "null"]
           description: >-
-            Timeout for each attempt, after which another worker gets the job. Default: ten minutes for a job without a
-            timeout; otherwise the job's remaining time.
+            Timeout for each attempt, after which another worker gets the job. Unless the work type or its queue sets
+            another default, it is ten minutes for a job without a timeout, and otherwise the job's remaining time.
           examples: [10s, PT10S]
           pattern: ^(?=.*[1-9])(P([0-9]{1,9}D)?(T(?=[0-9])([0-9]{1,9}H)?([0-9]{1,9}M)?([0-9]{1,9}([.][0-9]{1,9})?S)?)?|[0-9]{1,9}(ms|s|m|h|d))$
         workers:
@@ -3362,7 +3367,9 @@ components:
           description: Like runAt, but relative to now. A job cannot have both.
         backoff:
           anyOf: [{$ref: "#/components/schemas/Backoff"}, {type: "null"}]
-          description: "The delays between attempts. Default: short delays, and none before another worker takes over."
+          description: >-
+            The delays between attempts. Unless the work type or its queue sets a default, they are short, and there is
+            none before another worker takes over.
         concurrencyKey:
           type: [string, "null"]
           description: >-
@@ -3462,16 +3469,20 @@ components:
 
     Schedule:
       type: object
-      description: A job that is submitted at each tick of a cron expression.
+      description: A job that is submitted at each tick of a cron expression or an interval.
       properties:
         name: {type: string, example: nightly-report}
         cron: {type: [string, "null"], example: "0 3 * * *"}
         zone: {type: [string, "null"], example: Europe/Berlin}
+        every:
+          type: [string, "null"]
+          description: The interval as an ISO 8601 duration, if the schedule has one. Then cron and zone are null.
+          example: PT45M
         job:
           anyOf: [{$ref: "#/components/schemas/JobSubmission"}, {type: "null"}]
           description: >-
-            The job to submit, with defaults filled in and secrets masked as ***. Like cron and zone, it is null if the
-            stored schedule is corrupt.
+            The job to submit, with defaults filled in and secrets masked as ***. Like cron, zone and every, it is null
+            if the stored schedule is corrupt.
         submitter:
           type: string
           description: Name of the client that owns the schedule and its jobs.
@@ -3499,9 +3510,9 @@ components:
         lastSkippedAt: {type: [string, "null"], format: date-time}
         lastSkipReason: {type: [string, "null"]}
       required:
-        [cron, job, lastJob, lastJobStatus, lastSkipReason, lastSkippedAt, name, nextRunAt, paused, skippedTurns, stopped, submitter, zone]
+        [cron, every, job, lastJob, lastJobStatus, lastSkipReason, lastSkippedAt, name, nextRunAt, paused, skippedTurns, stopped, submitter, zone]
       example:
-        {name: nightly, cron: "0 3 * * *", zone: Europe/Berlin, job: {type: echo, payload: {report: sales},
+        {name: nightly, cron: "0 3 * * *", zone: Europe/Berlin, every: null, job: {type: echo, payload: {report: sales},
         labels: {schedule: nightly}, timeout: PT8760H, maxAttempts: 3, delivery: AT_LEAST_ONCE, requirements: null,
         priority: NORMAL, attemptTimeout: PT10M, workers: [],
         callback: null, runAt: null, delay: null, backoff: null, concurrencyKey: null, concurrencyLimit: null, after: [],
@@ -3519,7 +3530,7 @@ components:
           description: The cursor for the next page; null on the last one.
       required: [items, nextCursor]
       example:
-        {items: [{name: nightly, cron: "0 3 * * *", zone: Europe/Berlin, job: {type: echo, payload: {report: sales},
+        {items: [{name: nightly, cron: "0 3 * * *", zone: Europe/Berlin, every: null, job: {type: echo, payload: {report: sales},
         labels: {schedule: nightly}, timeout: PT8760H, maxAttempts: 3, delivery: AT_LEAST_ONCE, requirements: null,
         priority: NORMAL, attemptTimeout: PT10M, workers: [],
         callback: null, runAt: null, delay: null, backoff: null, concurrencyKey: null, concurrencyLimit: null, after: [],
@@ -3535,7 +3546,7 @@ components:
         fields are rejected.
       properties:
         cron:
-          type: string
+          type: [string, "null"]
           description: Five fields as in Unix, or six with the seconds first, in the syntax of Spring's CronExpression.
           examples: ["0 3 * * *"]
           maxLength: 200
@@ -3543,6 +3554,13 @@ components:
           type: [string, "null"]
           description: "The time zone of the expression. Default: UTC."
           examples: [Europe/Berlin]
+        every:
+          type: [string, "null"]
+          description: >-
+            An interval from one second to ten years, in place of cron and zone. The first tick is one interval after the
+            schedule is created. Storing it again with the same interval does not move the ticks.
+          examples: [45m, PT45M]
+          pattern: ^(?=.*[1-9])(P([0-9]{1,9}D)?(T(?=[0-9])([0-9]{1,9}H)?([0-9]{1,9}M)?([0-9]{1,9}([.][0-9]{1,9})?S)?)?|[0-9]{1,9}(ms|s|m|h|d))$
         job:
           $ref: "#/components/schemas/JobSubmission"
           description: >-
@@ -3551,9 +3569,8 @@ components:
         paused:
           type: [boolean, "null"]
           description: >-
-            Whether the schedule is paused. If omitted, the current state is kept. Unless paused is the only field, cron
-            and job are required.
-      dependentRequired: {cron: [job], job: [cron]}
+            Whether the schedule is paused. If omitted, the current state is kept. Unless paused is the only field, job
+            and either cron or every are required.
 
     Queue:
       type: object

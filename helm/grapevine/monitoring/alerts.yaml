@@ -126,7 +126,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} schedules keep skipping their runs"
-          description: GET /api/v1/schedules shows the lastSkipReason of each. Usually the previous job is unfinished, or the schedule's key was revoked.
+          description: GET /api/v1/schedules shows the lastSkipReason of each. Usually the previous job waits for a worker, or the schedule's key was revoked.
       - alert: GrapevineWorkersLost
         expr: sum by (instance) (increase(grapevine_failovers_total{after=~"connection_lost|heartbeats_missed"}[15m])) > 5
         labels: {severity: warning}

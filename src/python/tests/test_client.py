@@ -241,6 +241,27 @@ def test_schedule_is_created_and_deleted(client: Client) -> None:
     with pytest.raises(GrapevineError) as raised:
         api(client, "GET", "schedules/yearly")
     assert raised.value.status == 404
+    client.unschedule("yearly")
+
+
+@pytest.mark.parametrize("every", ["45m", timedelta(minutes=45)])
+def test_schedule_takes_an_interval(client: Client, every: str | timedelta) -> None:
+    client.schedule("sync", every=every, type=mirror, payload=1)
+    assert api(client, "GET", "schedules/sync").json()["every"] == "PT45M"
+    client.unschedule("sync")
+
+
+def test_schedule_explains_a_task_in_the_place_of_cron(client: Client) -> None:
+    with pytest.raises(TypeError, match="every=interval, type=task"):
+        client.schedule("sync", mirror, every="45m")  # type: ignore[arg-type]
+
+
+@pytest.mark.parametrize("key", ["Müller", "a\n", " a", "", "a" * 256, 7])
+def test_idempotency_key_that_cannot_be_sent_is_named(client: Client, key: Any) -> None:
+    with pytest.raises(ValueError, match="idempotency_key"):
+        client.submit("mirror", 1, idempotency_key=key)
+    with pytest.raises(ValueError, match="idempotency_key"):
+        mirror.options(idempotency_key=key)
 
 
 @pytest.mark.parametrize("payload", [1, TESTS / "gate.py"])

@@ -96,7 +96,7 @@ export class Client {
   constructor({ url, key }: { url?: string; key?: string } = {}) {
     const env = (globalThis as { process?: { env: Record<string, string | undefined> } }).process?.env;
     this.url = (url || env?.GRAPEVINE_URL || 'http://localhost:8080').replace(/\/+$/, '');
-    this.#key = key || env?.GRAPEVINE_KEY;
+    this.#key = (key || env?.GRAPEVINE_KEY)?.trim();
   }
 
   /**
@@ -115,7 +115,7 @@ export class Client {
   }
 
   async #submitFiles(path: string, payload: Payload, givenKey?: string): Promise<Response> {
-    const key = givenKey ?? crypto.randomUUID();
+    const key = keyHeader(givenKey);
     const send = (references?: Map<Blob, string>) => {
       const { body, headers } = pack(payload, references);
       return this.request(path, { method: 'POST', headers: { ...headers, 'Idempotency-Key': key }, ...upload(body) });
@@ -184,18 +184,33 @@ export class Client {
     return jobs;
   }
 
-  /** Creates or replaces a schedule, which submits a job with a JSON payload at each tick. */
-  async schedule(name: string, cron: string, type: string, payload: unknown = null, options: JobOptions & { zone?: string } = {}): Promise<void> {
-    const { zone = 'UTC', ...rest } = options;
-    const body = encode({ cron, zone, job: { type, payload, ...rest } });
+  /**
+   * Creates or replaces a schedule, which submits a job with a JSON payload at each tick.
+   *
+   * `when` is a cron expression, whose `zone` is UTC by default, or an interval such as `{ every: '45m' }`. The first tick of
+   * an interval is one interval from now, and repeating the call does not move the ticks.
+   */
+  async schedule(
+    name: string,
+    when: string | { every: string },
+    type: string,
+    payload: unknown = null,
+    options: JobOptions & { zone?: string } = {},
+  ): Promise<void> {
+    const { zone, ...rest } = options;
+    const body = encode({ ...(typeof when === 'string' ? { cron: when } : when), zone, job: { type, payload, ...rest } });
     if (typeof body !== 'string') throw new TypeError('The payload of a schedule cannot have files.');
     const headers = { 'Content-Type': 'application/json' };
     await (await this.request(`schedules/${encodeURIComponent(name)}`, { method: 'PUT', headers, body })).text();
   }
 
-  /** Deletes a schedule. */
+  /** Deletes a schedule, if it exists. */
   async unschedule(name: string): Promise<void> {
-    await this.request(`schedules/${encodeURIComponent(name)}`, { method: 'DELETE' });
+    try {
+      await this.request(`schedules/${encodeURIComponent(name)}`, { method: 'DELETE' });
+    } catch (error) {
+      if (!(error instanceof GrapevineError && error.problem?.endsWith('not-found'))) throw error;
+    }
   }
 
   /** Returns a handle for the job with this id, without contacting the peer. */
@@ -402,7 +417,16 @@ function jobText(type: string, payload: string, options: JobOptions): string {
 }
 
 function submission(body: string, key?: string): RequestInit {
-  return { method: 'POST', body, headers: { 'Content-Type': 'application/json', 'Idempotency-Key': key ?? crypto.randomUUID() } };
+  return { method: 'POST', body, headers: { 'Content-Type': 'application/json', 'Idempotency-Key': keyHeader(key) } };
+}
+
+/** Returns the given idempotency key or a random one. Throws if it cannot be sent as an HTTP header. */
+function keyHeader(given?: string): string {
+  const key = String(given ?? crypto.randomUUID());
+  if (!/^[ -~]{1,255}$/.test(key) || key !== key.trim()) {
+    throw new TypeError('The idempotencyKey must have 1 to 255 printable ASCII characters, without a space at either end. Use a hash of any other text.');
+  }
+  return key;
 }
 
 /**

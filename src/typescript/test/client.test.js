@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { appendFileSync, mkdtempSync, openAsBlob, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdtempSync, openAsBlob, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer as createHttpServer } from 'node:http';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -316,6 +316,26 @@ test('a schedule is created and deleted', async () => {
   assert.equal((await (await client.request('schedules/annual')).json()).zone, 'Europe/Paris');
   await client.unschedule('annual');
   await assert.rejects(client.request('schedules/annual'), { status: 404 });
+  await client.unschedule('annual');
+});
+
+test('a schedule takes an interval', async () => {
+  await client.schedule('often', { every: '45m' }, 'mirror', 1);
+  assert.equal((await (await client.request('schedules/often')).json()).every, 'PT45M');
+  await client.unschedule('often');
+});
+
+test('an idempotency key that cannot be sent is named', async () => {
+  for (const idempotencyKey of ['Müller', '注文', 'a\n', '']) {
+    for (const payload of [1, new Blob(['a'])]) {
+      await assert.rejects(client.submit('mirror', payload, { idempotencyKey }), { name: 'TypeError', message: /idempotencyKey/ });
+    }
+  }
+});
+
+test('the package resolves without support for "exports"', () => {
+  const { main, types, exports } = JSON.parse(readFileSync(new URL('../package.json', import.meta.url)));
+  assert.deepEqual({ types, default: main }, exports);
 });
 
 test('a submission whose answer is lost stays one job', async t => {

@@ -26,6 +26,7 @@ from collections.abc import (
     Sized,
 )
 from dataclasses import replace
+from datetime import timedelta
 from pathlib import Path
 from typing import Any, BinaryIO, Generic, TypeVar, cast
 from urllib.parse import quote
@@ -52,7 +53,7 @@ from grapevine._forms import (
     place_of,
 )
 from grapevine._models import is_model
-from grapevine._options import Declared, as_members, as_query, combined
+from grapevine._options import Declared, as_members, as_query, checked_key, combined
 from grapevine._running import job as running
 from grapevine._transport import Transport
 
@@ -104,7 +105,7 @@ class AsyncClient:
             raise TypeError("Pass either a payload or payload_from, not both.")
         encode_payload = encode if isinstance(type, str) else type._signature().whole_payload
         body = None if is_piped else await self._io.compute(encode_payload, payload)
-        key = idempotency_key or (None if isinstance(type, str) else type._key)
+        key = checked_key(idempotency_key) or (None if isinstance(type, str) else type._key)
         return await self._submit(name, body, key, options, _result_of(type))
 
     def _resolve(
@@ -169,22 +170,29 @@ class AsyncClient:
     async def schedule(
         self,
         name: str,
-        cron: str,
-        type: str | Declared,
+        cron: str | None = None,
+        type: str | Declared | None = None,
         payload: Any = None,
         *,
-        zone: str = "UTC",
+        every: timedelta | str | None = None,
+        zone: str | None = None,
         **options: Any,
     ) -> None:
+        if type is None or not isinstance(cron, str | None):
+            raise TypeError("Call schedule(name, cron, task), or schedule(name, every=interval, type=task).")
         if not isinstance(type, str) and is_model(payload):
             type._signature().whole_payload(payload)  # Raises if the model would not survive encoding.
         type, options = self._resolve(type, options)
         job = {"type": type, "payload": payload, **as_members(options)}
-        body = Body(JSON, [to_json({"cron": cron, "zone": zone, "job": job})])
+        body = Body(JSON, [to_json({**as_members({"cron": cron, "zone": zone, "every": every}), "job": job})])
         await self._send("PUT", f"schedules/{quote(name, safe='')}", body)
 
     async def unschedule(self, name: str) -> None:
-        await self._send("DELETE", f"schedules/{quote(name, safe='')}")
+        try:
+            await self._send("DELETE", f"schedules/{quote(name, safe='')}")
+        except GrapevineError as error:
+            if not error.problem.endswith("not-found"):
+                raise
 
     def job(self, id: str) -> AsyncJob[Any]:
         return AsyncJob(self, id)

@@ -39,6 +39,16 @@ def combined(declared: dict[str, Any], given: dict[str, Any]) -> dict[str, Any]:
     return {**declared, **given}
 
 
+def checked_key(key: object) -> str | None:
+    """Raises unless an idempotency key can be sent as an HTTP header."""
+    if key is None or (isinstance(key, str) and re.fullmatch("[ -~]{1,255}", key) and key == key.strip()):
+        return key
+    raise ValueError(
+        "The idempotency_key must be a string of 1 to 255 printable ASCII characters, without a space at"
+        " either end. Use a hash of any other text."
+    )
+
+
 def as_members(options: Mapping[str, Any]) -> dict[str, Any]:
     return {
         re.sub("_(.)", lambda match: match[1].upper(), name): _plain(value)

@@ -16,7 +16,7 @@ from grapevine._children import Child, awaited, call_here, list_of
 from grapevine._client import Client, Job
 from grapevine._forms import Body
 from grapevine._option_types import Options
-from grapevine._options import as_members, combined
+from grapevine._options import as_members, checked_key, combined
 from grapevine._running import hooks, job
 from grapevine._signature import Signature
 from grapevine._transport import complete
@@ -71,7 +71,7 @@ class Task(Generic[P, Returned, R]):
         other: Task[P, Returned, R] = object.__new__(Task)
         vars(other).update(vars(self))
         other._options = combined(self._options, _checked(options))
-        other._client, other._key = client or self._client, idempotency_key or self._key
+        other._client, other._key = client or self._client, checked_key(idempotency_key) or self._key
         return other
 
     def job(self, /, *args: P.args, **kwargs: P.kwargs) -> Child[R]:

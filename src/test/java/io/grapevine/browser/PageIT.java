@@ -282,6 +282,9 @@ class PageIT extends PageFixture {
     browser.see("new-year echo 0 3 1 1 * UTC");
     assertThat(browser.script("return document.querySelector('td time').dateTime"))
         .endsWith("-01-01T03:00:00Z");
+
+    callApi("PUT", "schedules/new-year", "{every: '90m', job: {type: 'echo', payload: 1}}");
+    browser.see("new-year echo Every 1 h 30 min");
   }
 
   @Test

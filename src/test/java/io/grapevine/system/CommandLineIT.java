@@ -169,7 +169,7 @@ class CommandLineIT {
     "doctor, subject, network"
   })
   void listPrintsATableOrJson(String command, String field, String value) throws IOException {
-    String schedule = "{\"cron\":\"0 0 1 1 *\",\"job\":{\"type\":\"echo\",\"payload\":1}}";
+    String schedule = "{\"every\":\"90m\",\"job\":{\"type\":\"echo\",\"payload\":1}}";
     String key = Files.readString(data.resolve(PEER).resolve("access.key")).strip();
     peers.send(
         peers
@@ -180,6 +180,7 @@ class CommandLineIT {
     // The exit code of doctor depends on the machine.
     user.run(command);
     assertThat(user.out()).contains(value).doesNotStartWith("[");
+    assertThat(user.out().contains("every 1h30m")).isEqualTo(command.equals("schedules"));
     user.run(command, "--json");
     assertThat(JsonMapper.shared().readTree(user.out()).findValuesAsString(field)).contains(value);
   }

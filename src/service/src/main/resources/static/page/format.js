@@ -28,6 +28,13 @@ export function span(time) {
   return hours < 48 ? `${hours} h ${minutes % 60} min` : `${Math.floor(hours / 24)} d`;
 }
 
+/** Formats an ISO 8601 duration without rounding it: PT1H30M as 1 h 30 min. */
+export const exactSpan = duration =>
+  duration
+    .replace('PT', '')
+    .replace(/[HMS]/g, unit => ({ H: ' h ', M: ' min ', S: ' s ' })[unit])
+    .trim();
+
 /** The time since or until a moment, roughly: 12 s, 3 min. */
 export function elapsed(time) {
   const seconds = Math.abs(now() - Date.parse(time)) / 1000;

@@ -2,13 +2,13 @@
 
 import { call, get } from './api.js';
 import { h, render } from './dom.js';
-import { plural, zonedClock } from './format.js';
+import { exactSpan, plural, zonedClock } from './format.js';
 import { every } from './updates.js';
 import { action, heading, problem, recordTable, status } from './parts.js';
 import { link } from './router.js';
 
 const INTERVAL = 3000;
-const COLUMNS = ['Name', 'Type', 'Cron', 'Time zone', 'Next run', 'Last result', 'Owner', 'Actions'];
+const COLUMNS = ['Name', 'Type', 'When', 'Time zone', 'Next run', 'Last result', 'Owner', 'Actions'];
 
 export async function show({ element, parameters: { cursor }, signal, may }) {
   const [note, list] = [h('div'), h('div')];
@@ -25,7 +25,7 @@ export async function show({ element, parameters: { cursor }, signal, may }) {
             h(
               'p',
               null,
-              'A schedule submits a job at each tick of a cron expression. Create one through the ',
+              'A schedule submits a job by a cron expression or at an interval. Create one through the ',
               h('a', { href: 'swagger-ui.html' }, 'API'),
               '.',
             ),
@@ -74,6 +74,7 @@ function cells({
   job,
   cron,
   zone,
+  every: interval,
   nextRunAt,
   paused,
   stopped,
@@ -84,12 +85,12 @@ function cells({
   lastSkipReason,
   submitter,
 }) {
-  const time = at => h('time', { datetime: at, title: `Your time: ${zonedClock(at)}` }, zonedClock(at, zone));
+  const time = at => h('time', { datetime: at, title: `Your time: ${zonedClock(at)}` }, zonedClock(at, zone ?? undefined));
   return [
     h('a', { class: 'type', href: link('jobs', { label: `schedule=${name}`, submitter }), title: 'Show its jobs' }, name),
     job?.type,
-    h('code', null, cron),
-    zone,
+    interval ? `Every ${exactSpan(interval)}` : h('code', null, cron),
+    zone ?? '–',
     stopped ? h('span', { class: 'danger' }, `Stopped. ${stopped}`) : paused ? 'Paused' : time(nextRunAt),
     [
       lastJobStatus ? h('a', { href: link('jobs/' + lastJob) }, status(lastJobStatus)) : '–',

@@ -6,6 +6,7 @@ import io.grapevine.cli.common.PeerClient;
 import io.grapevine.cli.common.Terminal;
 import java.io.IOException;
 import java.util.List;
+import java.util.Locale;
 import picocli.CommandLine.Command;
 import tools.jackson.databind.JsonNode;
 
@@ -13,7 +14,7 @@ import tools.jackson.databind.JsonNode;
 @Command(name = "schedules", description = "List the schedules.")
 final class SchedulesCommand extends ListCommand {
   SchedulesCommand(Terminal terminal, PeerClient peer) {
-    super(terminal, peer, "NAME", "TYPE", "CRON", "ZONE", "NEXT RUN", "LAST JOB");
+    super(terminal, peer, "NAME", "TYPE", "WHEN", "ZONE", "NEXT RUN", "LAST JOB");
   }
 
   @Override
@@ -26,11 +27,16 @@ final class SchedulesCommand extends ListCommand {
     return List.of(
         text(schedule, "name"),
         text(schedule.path("job"), "type"),
-        text(schedule, "cron"),
+        schedule.hasNonNull("every") ? "every " + interval(schedule) : text(schedule, "cron"),
         text(schedule, "zone"),
         schedule.path("paused").asBoolean(false)
             ? "paused"
             : Terminal.localTime(schedule.path("nextRunAt")),
         text(schedule, "lastJobStatus"));
+  }
+
+  /** Formats PT1H30M as 1h30m. */
+  private static String interval(JsonNode schedule) {
+    return text(schedule, "every").replace("PT", "").toLowerCase(Locale.ROOT);
   }
 }

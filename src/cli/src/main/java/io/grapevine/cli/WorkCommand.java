@@ -157,7 +157,7 @@ final class WorkCommand implements Callable<Integer> {
     }
     return type == null || WorkType.isValid(type)
         ? Optional.empty()
-        : Optional.of("A work type is 1 to 64 lower-case letters, digits, dots and hyphens.");
+        : Optional.of("A work type is " + WorkType.NAME_RULE + ".");
   }
 
   private Settings withCommand(Settings given, String name) {

@@ -9,6 +9,11 @@ import java.util.regex.Pattern;
  *     a letter or digit
  */
 public record WorkType(String name) implements Comparable<WorkType> {
+  /** What a name consists of, for error messages. */
+  public static final String NAME_RULE =
+      "1 to 64 lower-case ASCII letters, digits, dots and hyphens, with a letter or digit at each"
+          + " end";
+
   private static final Pattern NAME = Pattern.compile("[a-z0-9]([a-z0-9.-]{0,62}[a-z0-9])?");
 
   /**
@@ -17,8 +22,7 @@ public record WorkType(String name) implements Comparable<WorkType> {
   public WorkType {
     if (!isValid(name)) {
       throw new IllegalArgumentException(
-          "a work type must consist of 1 to 64 lower-case letters, digits, dots and hyphens, such"
-              + " as word-count");
+          "a work type must consist of " + NAME_RULE + ", such as word-count");
     }
   }
 

@@ -497,6 +497,20 @@ class JobQueueTest {
   }
 
   @Test
+  void scheduleWithAnIntervalTicksAndCanBePutBack() {
+    String path = "schedules/interval";
+    call(ADA, "PUT", path, "{'every':'1s','job':{'type':'echo','payload':1}}", 201);
+    await().atMost(PATIENCE).until(() -> get(path, "Schedule").hasNonNull("lastJob"));
+
+    JsonNode shown =
+        call(ADA, "PUT", path, "{'every':'45m','job':{'type':'echo','payload':1}}", 200);
+    assertThat(text(shown, "/every")).isEqualTo("PT45M");
+    assertThat(text(call(ADA, "PUT", path, shown.toString(), 200), "/nextRunAt"))
+        .isEqualTo(text(shown, "/nextRunAt"));
+    call(ADA, "DELETE", path, "", 204);
+  }
+
+  @Test
   void scheduleCanBeCreatedPausedAndFiresInItsZone() {
     String path = "schedules/tokyo";
     String schedule =
@@ -594,6 +608,11 @@ class JobQueueTest {
           'cron':'61 * * * *','job':{'type':'echo','payload':1}             | /cron
           'cron':'0 3 * * *','zone':'Mars','job':{'type':'echo','payload':1} | /zone
           'cron':'0 3 * * *','when':1,'job':{'type':'echo','payload':1}     | /when
+          'every':'999ms','job':{'type':'echo','payload':1}                 | /every
+          'every':45,'job':{'type':'echo','payload':1}                      | /every
+          'every':'1h','cron':'0 3 * * *','job':{'type':'echo','payload':1} | /cron
+          'every':'1h','zone':'UTC','job':{'type':'echo','payload':1}       | /zone
+          'every':'1h','paused':true                                        | /job
           'cron':'0 3 * * *'                                                | /job
           'cron':'0 3 * * *','job':{'payload':1}                            | /job/type
           'cron':'0 3 * * *','job':{'type':'echo','payload':1,'delay':'1s'} | /job/delay

@@ -53,7 +53,7 @@ class HttpPropertiesTest {
   void environmentVariableAddsAKey() {
     Map<String, Endpoint> endpoints =
         endpoints(
-            Map.of("GRAPEVINE_HTTP_ENDPOINTS_WORDCOUNT_HEADERS_X_API_KEY", "secret"),
+            Map.of("GRAPEVINE_HTTP_ENDPOINTS_WORDCOUNT_HEADERS_X_API_KEY", "secret\n"),
             Map.of(ENDPOINTS + ".word-count.url", "http://a/"));
     assertThat(endpoints).containsOnlyKeys("word-count");
     assertThat(endpoints.get("word-count"))

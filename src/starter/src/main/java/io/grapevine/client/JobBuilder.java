@@ -135,9 +135,18 @@ public interface JobBuilder {
    * Creates or replaces a schedule that submits this job at each tick. In a transaction, the
    * schedule is validated now and stored after the commit.
    *
-   * @param name a name of 1 to 63 letters, digits and {@code . _ -}
+   * @param name 1 to 63 ASCII letters, digits and {@code . _ -}, starting with a letter or digit
    * @param cron a cron expression, as in {@link JobHandler#cron}
    * @throws JobRejectedException if the job has an option that controls when it runs
    */
   void schedule(String name, String cron, ZoneId zone);
+
+  /**
+   * Like {@link #schedule(String, String, ZoneId)}, with an interval in place of a cron expression.
+   * The first tick is one interval from now. Repeating the call with the same interval does not
+   * move the ticks.
+   *
+   * @param every the time between two ticks, from one second to ten years
+   */
+  void schedule(String name, Duration every);
 }

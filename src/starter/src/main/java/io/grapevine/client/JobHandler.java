@@ -47,6 +47,13 @@ public @interface JobHandler {
   String zone() default "";
 
   /**
+   * An interval such as {@code 45m}, of at least one second, in place of {@link #cron}. The first
+   * tick is one interval after the schedule is created, and a restart or deployment does not move
+   * the ticks. In all other respects it behaves like {@code cron}.
+   */
+  String every() default "";
+
+  /**
    * The number of slots dedicated to this handler in each instance. By default, the handler shares
    * {@code grapevine.worker.slots} with the other handlers. In that case it must not wait for other
    * jobs, because they may need the slot that it occupies.

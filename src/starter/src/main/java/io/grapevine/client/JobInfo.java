@@ -17,6 +17,12 @@ public interface JobInfo {
 
   Instant submittedAt();
 
+  /**
+   * When the job is or was due, as set by {@link JobBuilder#runAt}, {@link JobBuilder#delay} or the
+   * tick of its schedule. Empty if the job was due when it was submitted.
+   */
+  Optional<Instant> runAt();
+
   /** When the job finished; empty until then. */
   Optional<Instant> finishedAt();
 

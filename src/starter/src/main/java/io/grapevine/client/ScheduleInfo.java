@@ -1,5 +1,6 @@
 package io.grapevine.client;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -7,8 +8,11 @@ import java.util.Optional;
 public interface ScheduleInfo {
   String name();
 
-  /** The cron expression; empty if the stored schedule is corrupt. */
+  /** The cron expression; empty if the schedule has an interval, or is corrupt. */
   Optional<String> cron();
+
+  /** The interval; empty if the schedule has a cron expression, or is corrupt. */
+  Optional<Duration> every();
 
   /** The time of the next tick; empty while the schedule is paused. */
   Optional<Instant> nextRunAt();

@@ -63,7 +63,10 @@ public enum GrapevineMeter {
       "Failed, expired or refused jobs that were deleted early, because the store had too many"),
   QUEUE_PAUSED(GAUGE, "1 while the queue of a type is paused, and otherwise 0", "type", "store"),
   SCHEDULE_TURNS_SKIPPED(COUNTER, "Schedule ticks that were skipped without creating a job"),
-  SCHEDULES_STUCK(GAUGE, "Schedules in the store that skipped their last two ticks", "store"),
+  SCHEDULES_STUCK(
+      GAUGE,
+      "Schedules in the store that skipped their last two ticks, except for a running job",
+      "store"),
   JOBS_RESUMED(
       COUNTER,
       "Jobs resumed from the store, previously owned by this requester (own) or by another (other)",

@@ -8,6 +8,9 @@ import io.grapevine.client.JobResult;
 import io.grapevine.client.JobStatus;
 import io.grapevine.client.ScheduleInfo;
 import io.grapevine.coordination.directory.PeerNames;
+import io.grapevine.coordination.schedule.Cron;
+import io.grapevine.coordination.schedule.Interval;
+import io.grapevine.coordination.schedule.Recurrence;
 import io.grapevine.coordination.schedule.Schedule;
 import io.grapevine.coordination.tree.JobTrees;
 import io.grapevine.files.FileLayout;
@@ -74,15 +77,18 @@ final class ClientViews {
         status(job.status()),
         job.spec().options().labels(),
         job.submittedAt(),
+        Optional.ofNullable(job.spec().options().runAt()),
         Optional.ofNullable(job.finishedAt()),
         attempts,
         Optional.ofNullable(job.outcome()).map(Outcome::failure).map(Failure::detail));
   }
 
   static ScheduleInfo schedule(Schedule it) {
+    Recurrence recurrence = it.definition() == null ? null : it.definition().recurrence();
     return new ScheduleState(
         it.id().name(),
-        Optional.ofNullable(it.definition()).map(definition -> definition.cron().expression()),
+        recurrence instanceof Cron cron ? Optional.of(cron.expression()) : Optional.empty(),
+        recurrence instanceof Interval every ? Optional.of(every.length()) : Optional.empty(),
         Optional.of(it.nextRunAt()).filter(_ -> !it.isPaused()),
         Optional.ofNullable(it.lastJob()).map(ClientViews::id),
         it.skips() == null ? 0 : it.skips().count());
@@ -94,6 +100,7 @@ final class ClientViews {
       JobStatus status,
       Map<String, String> labels,
       Instant submittedAt,
+      Optional<Instant> runAt,
       Optional<Instant> finishedAt,
       List<JobInfo.Attempt> attempts,
       Optional<String> failure)
@@ -110,6 +117,7 @@ final class ClientViews {
   private record ScheduleState(
       String name,
       Optional<String> cron,
+      Optional<Duration> every,
       Optional<Instant> nextRunAt,
       Optional<JobId> lastJob,
       long skippedTurns)

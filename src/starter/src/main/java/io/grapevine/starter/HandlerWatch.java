@@ -2,7 +2,7 @@ package io.grapevine.starter;
 
 import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.coordination.queue.StoredQueue;
-import io.grapevine.coordination.schedule.Cron;
+import io.grapevine.coordination.schedule.Recurrence;
 import io.grapevine.coordination.schedule.Schedule;
 import io.grapevine.job.WorkType;
 import io.grapevine.starter.settings.StartupException;
@@ -11,12 +11,13 @@ import io.grapevine.storage.jobs.StoreNetwork.Declaration;
 import io.grapevine.work.runner.HandlerCatalog;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
@@ -46,7 +47,7 @@ final class HandlerWatch implements SmartInitializingSingleton, AutoCloseable {
 
   private final ApplicationLifecycle lifecycle;
   private final Instant startedAt;
-  private final Map<String, Cron> declared = new TreeMap<>();
+  private final Map<String, Recurrence> declared = new TreeMap<>();
   private final Set<WorkType> reported = new HashSet<>();
   private final PeriodicTask task = PeriodicTask.every(INTERVAL, "grapevine-handlers", this::check);
 
@@ -71,7 +72,7 @@ final class HandlerWatch implements SmartInitializingSingleton, AutoCloseable {
   public void afterSingletonsInstantiated() {
     for (WorkType type : handlers.concurrency().keySet()) {
       if (handlers.handler(type).orElseThrow() instanceof MethodHandler method) {
-        method.schedule().ifPresent(cron -> declared.put(type.name(), cron));
+        method.schedule().ifPresent(recurrence -> declared.put(type.name(), recurrence));
       }
     }
     store.declare(
@@ -86,8 +87,8 @@ final class HandlerWatch implements SmartInitializingSingleton, AutoCloseable {
         });
   }
 
-  private Declaration declaration(String type, Cron cron) {
-    return new Declaration(type, jobs.name(), cron.expression() + " " + cron.zone());
+  private Declaration declaration(String type, Recurrence recurrence) {
+    return new Declaration(type, jobs.name(), recurrence.toString());
   }
 
   /**
@@ -102,26 +103,37 @@ final class HandlerWatch implements SmartInitializingSingleton, AutoCloseable {
     }
   }
 
-  private void put(String type, Cron cron) {
+  private void put(String type, Recurrence recurrence) {
     // If the application was renamed, the schedule is still stored under the old application name.
     List<Schedule> former =
-        ownOrAnnotated().filter(it -> it.id().name().equals(type) && !jobs.isOwn(it)).toList();
+        peer.schedules().listAnnotated().stream()
+            .filter(it -> it.id().name().equals(type) && !jobs.isOwn(it))
+            .toList();
     former.forEach(it -> peer.schedules().delete(it.id()));
-    jobs.schedule(type, cron, jobs.job(type, null).request(), Schedule.Origin.ANNOTATION);
+    jobs.schedule(type, recurrence, jobs.job(type, null).request(), Schedule.Origin.ANNOTATION);
     if (former.stream().anyMatch(Schedule::isPaused)) {
       jobs.setSchedulePaused(type, true);
     }
   }
 
-  private Stream<Schedule> ownOrAnnotated() {
-    return peer.schedules().list(null, new Schedule.Id("", ""), Integer.MAX_VALUE).stream()
-        .filter(it -> it.origin() == Schedule.Origin.ANNOTATION || jobs.isOwn(it));
+  /**
+   * Returns all schedules of annotated methods, and those with which this application has replaced
+   * one at run time. Its other schedules are not read, because there may be thousands.
+   */
+  private List<Schedule> annotatedOrReplaced() {
+    List<Schedule> found = new ArrayList<>(peer.schedules().listAnnotated());
+    Set<String> absent = new HashSet<>(declared.keySet());
+    found.stream().filter(jobs::isOwn).forEach(it -> absent.remove(it.id().name()));
+    absent.forEach(name -> jobs.findSchedule(name).ifPresent(found::add));
+    // All instances must keep the same one of two duplicates.
+    found.sort(Comparator.comparing(it -> it.id().client()));
+    return found;
   }
 
   private void check() {
     List<Declaration> liveDeclarations = store.declarations();
-    Map<String, Cron> missing = new TreeMap<>(declared);
-    for (Schedule schedule : ownOrAnnotated().toList()) {
+    Map<String, Recurrence> missing = new TreeMap<>(declared);
+    for (Schedule schedule : annotatedOrReplaced()) {
       String name = schedule.id().name();
       if (missing.containsKey(name) && isOutdated(schedule, liveDeclarations)) {
         continue;
@@ -144,15 +156,14 @@ final class HandlerWatch implements SmartInitializingSingleton, AutoCloseable {
   }
 
   /**
-   * Whether the schedule's cron expression is from a release that no longer runs, as after a
-   * rollback.
+   * Whether the schedule's recurrence is from a release that no longer runs, as after a rollback.
    */
   private boolean isOutdated(Schedule schedule, List<Declaration> liveDeclarations) {
     return schedule.origin() == Schedule.Origin.ANNOTATION
         && jobs.isOwn(schedule)
         && (schedule.definition() == null
             || !liveDeclarations.contains(
-                declaration(schedule.id().name(), schedule.definition().cron())));
+                declaration(schedule.id().name(), schedule.definition().recurrence())));
   }
 
   private void reportUnhandled() {

@@ -1,5 +1,6 @@
 package io.grapevine.starter;
 
+import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
 import io.grapevine.client.FanOut;
@@ -10,6 +11,8 @@ import io.grapevine.client.JobInterceptor;
 import io.grapevine.client.WorkException;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.schedule.Cron;
+import io.grapevine.coordination.schedule.Interval;
+import io.grapevine.coordination.schedule.Recurrence;
 import io.grapevine.coordination.schedule.Schedule;
 import io.grapevine.coordination.tree.Child;
 import io.grapevine.coordination.tree.ChildList;
@@ -99,7 +102,7 @@ final class MethodHandler implements WorkHandler {
   private final Method method;
   private final WorkType type;
   private final int concurrency;
-  private final @Nullable Cron cron;
+  private final @Nullable Recurrence recurrence;
   private final @Nullable JavaType payloadType;
   private final String payloadSchema;
   private final String resultSchema;
@@ -139,7 +142,7 @@ final class MethodHandler implements WorkHandler {
     this.method = method;
     this.type = new WorkType(declared.value());
     this.concurrency = declared.concurrency();
-    this.cron = cron(resolve(beans, declared.cron()), resolve(beans, declared.zone()));
+    this.recurrence = recurrence(beans, declared);
     require(
         (method.getModifiers() & (Modifier.PRIVATE | Modifier.STATIC | Modifier.FINAL)) == 0,
         "it must not be private, static or final, since no proxy could intercept it");
@@ -149,9 +152,10 @@ final class MethodHandler implements WorkHandler {
         "it must not be a suspend function. Use runBlocking in a regular function");
     require(payloads.size() <= 1, "it may take one payload and a JobContext, and nothing else");
     require(
-        cron == null || payloads.isEmpty(),
-        "it has a cron expression, so it must not take a payload");
-    require(cron == null || Schedule.isName(type.name()), "its name is too long for a schedule");
+        recurrence == null || payloads.isEmpty(),
+        "it has a schedule, so it must not take a payload");
+    require(
+        recurrence == null || Schedule.isName(type.name()), "its name is too long for a schedule");
     requireSynchronous(method, beanType);
     Stream.of(method.getParameterTypes()).forEach(PathModule::requireNoStream);
     PathModule.requireNoStream(method.getReturnType());
@@ -244,11 +248,25 @@ final class MethodHandler implements WorkHandler {
     return requireNonNullElse(beans.resolveEmbeddedValue(text), "");
   }
 
-  private static @Nullable Cron cron(String expression, String zone) {
+  private static @Nullable Recurrence recurrence(
+      ConfigurableListableBeanFactory beans, JobHandler declared) {
+    String cron = resolve(beans, declared.cron());
+    String zone = resolve(beans, declared.zone());
+    String every = resolve(beans, declared.every());
+    if (isOff(every)) {
+      return isOff(cron) ? null : cron(cron, zone);
+    }
+    require(isOff(cron) && zone.isEmpty(), "it has every, so it must not have cron or zone");
+    return new Interval(requireNonNull(duration(every)));
+  }
+
+  private static boolean isOff(String schedule) {
+    return schedule.isEmpty() || schedule.equals(Scheduled.CRON_DISABLED);
+  }
+
+  private static Cron cron(String expression, String zone) {
     try {
-      return expression.isEmpty() || expression.equals(Scheduled.CRON_DISABLED)
-          ? null
-          : new Cron(expression, zone.isEmpty() ? ZoneId.systemDefault() : ZoneId.of(zone));
+      return new Cron(expression, zone.isEmpty() ? ZoneId.systemDefault() : ZoneId.of(zone));
     } catch (IllegalArgumentException wrong) {
       throw new IllegalArgumentException(
           "its cron expression '%s' is invalid: %s".formatted(expression, wrong.getMessage()),
@@ -267,8 +285,8 @@ final class MethodHandler implements WorkHandler {
     return text.isEmpty() ? null : DurationStyle.detectAndParse(text);
   }
 
-  Optional<Cron> schedule() {
-    return Optional.ofNullable(cron);
+  Optional<Recurrence> schedule() {
+    return Optional.ofNullable(recurrence);
   }
 
   /** The type of the method's payload; null if it takes none. */

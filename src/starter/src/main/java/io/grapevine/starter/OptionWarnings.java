@@ -4,6 +4,8 @@ import static java.util.Objects.requireNonNullElse;
 
 import io.grapevine.coordination.queue.Queues;
 import io.grapevine.coordination.schedule.Cron;
+import io.grapevine.coordination.schedule.Interval;
+import io.grapevine.coordination.schedule.Recurrence;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.WorkType;
 import io.grapevine.starter.settings.JobProperties;
@@ -29,7 +31,7 @@ final class OptionWarnings {
     if (isRequester) {
       warnOfLimits(handler, limits);
     } else if (handler instanceof MethodHandler method) {
-      method.schedule().ifPresent(cron -> warnOfSchedule(handler.type(), cron));
+      method.schedule().ifPresent(recurrence -> warnOfSchedule(handler.type(), recurrence));
     }
     if (!handler.options().others().isEmpty()) {
       LOG.warn(
@@ -72,17 +74,17 @@ final class OptionWarnings {
     }
   }
 
-  private static void warnOfSchedule(WorkType type, Cron cron) {
-    ObjectNode schedule =
-        JsonMapper.shared()
-            .createObjectNode()
-            .put("cron", cron.expression())
-            .put("zone", cron.zone().getId());
+  private static void warnOfSchedule(WorkType type, Recurrence recurrence) {
+    ObjectNode schedule = JsonMapper.shared().createObjectNode();
+    switch (recurrence) {
+      case Cron cron -> schedule.put("cron", cron.expression()).put("zone", cron.zone().getId());
+      case Interval(Duration length) -> schedule.put("every", length.toString());
+    }
     schedule.putObject("job").put("type", type.name()).putNull("payload");
     LOG.warn(
-        "{} declares cron, which fires only at a requester. This worker will run the scheduled"
-            + " jobs, but will not submit them. Unless a requester has this handler too, create the"
-            + " schedule: {}",
+        "{} declares a schedule, which fires only at a requester. This worker will run the"
+            + " scheduled jobs, but will not submit them. Unless a requester has this handler too,"
+            + " create the schedule: {}",
         type,
         put("schedules/" + type, schedule));
   }

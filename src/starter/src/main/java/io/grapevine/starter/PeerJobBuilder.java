@@ -6,6 +6,8 @@ import io.grapevine.client.JobBuilder.Priority;
 import io.grapevine.client.JobId;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.schedule.Cron;
+import io.grapevine.coordination.schedule.Interval;
+import io.grapevine.coordination.schedule.Recurrence;
 import io.grapevine.coordination.schedule.Schedule;
 import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.Concurrency;
@@ -218,12 +220,21 @@ final class PeerJobBuilder implements JobBuilder {
 
   @Override
   public void schedule(String name, String cron, ZoneId zone) {
+    schedule(name, new Cron(cron, zone));
+  }
+
+  @Override
+  public void schedule(String name, Duration every) {
+    schedule(name, new Interval(every));
+  }
+
+  private void schedule(String name, Recurrence recurrence) {
     Assert.isTrue(
-        Schedule.isName(name), "A schedule name must consist of 1 to 63 letters, digits and ._-");
+        Schedule.isName(name), "A schedule's name must consist of " + Schedule.NAME_RULE + ".");
     Assert.isTrue(
         !request().isBatch() && idempotencyKey == null,
         "A schedule cannot have a batch or an idempotency key.");
-    client.schedule(name, new Cron(cron, zone), intercepted(), Schedule.Origin.CLIENT);
+    client.schedule(name, recurrence, intercepted(), Schedule.Origin.CLIENT);
   }
 
   private static List<io.grapevine.job.JobId> ids(JobId... jobs) {

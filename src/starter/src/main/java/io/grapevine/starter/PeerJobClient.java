@@ -23,7 +23,7 @@ import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.directory.PayloadError;
 import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.coordination.queue.Queues;
-import io.grapevine.coordination.schedule.Cron;
+import io.grapevine.coordination.schedule.Recurrence;
 import io.grapevine.coordination.schedule.Schedule;
 import io.grapevine.coordination.schedule.ScheduleService;
 import io.grapevine.coordination.store.Deletions;
@@ -70,6 +70,7 @@ import org.springframework.util.Assert;
 
 /** The {@link JobClient} that calls the peer of this process directly. */
 final class PeerJobClient implements JobClient, SmartLifecycle {
+  private static final int SCHEDULES_PER_PAGE = 100;
 
   /**
    * Runs store reads and the application's callbacks, which must stay off the peer's event loop.
@@ -586,7 +587,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
     return parts.get().peer().schedules();
   }
 
-  void schedule(String schedule, Cron cron, JobRequest job, Schedule.Origin origin) {
+  void schedule(String schedule, Recurrence recurrence, JobRequest job, Schedule.Origin origin) {
     if (transaction().isPresent()) {
       callStore(() -> scheduling().refusal(schedule, job)).ifPresent(PeerJobClient::accepted);
     }
@@ -594,7 +595,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
         Operation.PUT_SCHEDULE,
         schedule,
         () -> {
-          if (scheduling().put(schedule, cron, job, origin, null)
+          if (scheduling().put(schedule, recurrence, job, origin, null)
               instanceof ScheduleService.Refused(Submission reason)) {
             accepted(reason);
           }
@@ -605,18 +606,16 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
     return schedule.id().client().equals(name);
   }
 
-  private List<Schedule> ownSchedules() {
-    return scheduling().list(name, new Schedule.Id("", ""), Integer.MAX_VALUE);
+  Optional<Schedule> findSchedule(String schedule) {
+    return scheduling().find(new Schedule.Id(schedule, name));
   }
 
   private Schedule own(String schedule) {
-    return scheduling()
-        .find(new Schedule.Id(schedule, name))
-        .orElseThrow(() -> unknownSchedule(schedule));
+    return findSchedule(schedule).orElseThrow(() -> unknownSchedule(schedule));
   }
 
   private boolean isStored(String schedule) {
-    return callStore(() -> scheduling().find(new Schedule.Id(schedule, name))).isPresent();
+    return callStore(() -> findSchedule(schedule)).isPresent();
   }
 
   private static NoSuchElementException unknownSchedule(String schedule) {
@@ -625,7 +624,15 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
 
   @Override
   public List<ScheduleInfo> schedules() {
-    return callStore(this::ownSchedules).stream().map(ClientViews::schedule).toList();
+    List<ScheduleInfo> all = new ArrayList<>();
+    List<Schedule> page;
+    do {
+      // Read in pages, because a stored schedule includes its payload.
+      var after = new Schedule.Id(all.isEmpty() ? "" : all.getLast().name(), name);
+      page = callStore(() -> scheduling().list(name, after, SCHEDULES_PER_PAGE));
+      page.forEach(it -> all.add(ClientViews.schedule(it)));
+    } while (page.size() == SCHEDULES_PER_PAGE);
+    return List.copyOf(all);
   }
 
   @Override

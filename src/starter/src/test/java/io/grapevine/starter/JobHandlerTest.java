@@ -23,6 +23,7 @@ import io.grapevine.client.WorkException;
 import io.grapevine.coordination.peer.Schedules;
 import io.grapevine.coordination.queue.Queues;
 import io.grapevine.coordination.schedule.Cron;
+import io.grapevine.coordination.schedule.Recurrence;
 import io.grapevine.coordination.schedule.Schedule;
 import io.grapevine.coordination.store.JobQuery;
 import io.grapevine.job.AttemptId;
@@ -320,16 +321,15 @@ class JobHandlerTest {
 
   @Test
   void cronPlaceholderIsResolved() {
-    Cron cron =
+    Recurrence recurrence =
         context
             .getBean(Schedules.class)
             .find(new Schedule.Id("none", "application"))
             .map(Schedule::definition)
             .orElseThrow()
-            .cron();
+            .recurrence();
 
-    assertThat(cron.expression()).isEqualTo("0 3 29 2 *");
-    assertThat(cron.zone()).isEqualTo(ZoneId.of("Europe/Berlin"));
+    assertThat(recurrence).isEqualTo(new Cron("0 3 29 2 *", ZoneId.of("Europe/Berlin")));
   }
 
   @Test
@@ -566,6 +566,16 @@ class JobHandlerTest {
     void handle(String payload) {}
   }
 
+  static class CronAndInterval {
+    @JobHandler(value = "a", cron = "0 3 * * *", every = "1h")
+    void handle() {}
+  }
+
+  static class ShortInterval {
+    @JobHandler(value = "a", every = "500ms")
+    void handle() {}
+  }
+
   static class WrongCron {
     @JobHandler(value = "a", cron = "nightly")
     void handle() {}
@@ -605,6 +615,8 @@ class JobHandlerTest {
         arguments(Static.class, "private, static or final"),
         arguments(CronWithPayload.class, "it must not take a payload"),
         arguments(WrongCron.class, "cron expression 'nightly'"),
+        arguments(CronAndInterval.class, "it has every, so it must not have cron or zone"),
+        arguments(ShortInterval.class, "from one second"),
         arguments(Asynchronous.class, "not a future"),
         arguments(InBackground.class, "@Async"),
         arguments(Reactive.class, "a publisher"),

@@ -28,6 +28,7 @@ import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NoSuchElementException;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -335,6 +336,37 @@ class PeerJobClientTest {
 
     jobs.deleteSchedule("leap");
     assertThatThrownBy(() -> jobs.runSchedule("leap")).isInstanceOf(NoSuchElementException.class);
+  }
+
+  @Test
+  void schedulesWithAnIntervalAreAllListed() {
+    List<String> names = IntStream.range(100, 350).mapToObj(it -> "customer-" + it).toList();
+    names.forEach(name -> jobs.job("echo", 7).schedule(name, Duration.ofMinutes(45)));
+
+    assertThat(jobs.schedules())
+        .filteredOn(it -> it.every().equals(Optional.of(Duration.ofMinutes(45))))
+        .allMatch(it -> it.cron().isEmpty())
+        .map(ScheduleInfo::name)
+        .isEqualTo(names);
+    names.forEach(jobs::deleteSchedule);
+  }
+
+  @Test
+  void invalidNameGetsAnErrorThatListsTheAllowedCharacters() {
+    assertThatThrownBy(() -> jobs.job("echo", 7).schedule("_a", Duration.ofHours(1)))
+        .hasMessageContaining("underscores and hyphens, starting with a letter or digit");
+    assertThatThrownBy(() -> jobs.submit("mail-", 7))
+        .hasMessageContaining("dots and hyphens, with a letter or digit at each end");
+  }
+
+  @Test
+  void jobShowsWhenItIsDue() {
+    Instant due = Instant.now().plus(Duration.ofDays(1));
+    JobId later = jobs.job("echo", 7).runAt(due).submit();
+
+    assertThat(jobs.find(later).orElseThrow().runAt()).contains(due);
+    assertThat(jobs.find(jobs.submit("echo", 7)).orElseThrow().runAt()).isEmpty();
+    jobs.cancel(later);
   }
 
   @Test

@@ -9,11 +9,14 @@ import io.grapevine.client.JobClient;
 import io.grapevine.client.JobContext;
 import io.grapevine.client.JobHandler;
 import io.grapevine.client.JobId;
+import io.grapevine.client.ScheduleInfo;
 import io.grapevine.client.WorkException;
 import io.grapevine.storage.sql.TestPostgres;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
@@ -37,7 +40,7 @@ class ScheduledMethodsTest {
   @TempDir private Path data;
 
   static class Cleaner {
-    @JobHandler(value = "cleanup", cron = "${cron}", backoff = "1h")
+    @JobHandler(value = "cleanup", cron = "${cron}", every = "${every:}", backoff = "1h")
     int clean(JobContext job) {
       if (job.attempt() == 1) {
         throw WorkException.retryable("not now");
@@ -112,6 +115,24 @@ class ScheduledMethodsTest {
   }
 
   @Test
+  void intervalKeepsItsNextTickInADeploymentUnlessItChanges() {
+    ScheduleInfo first = startAndStop("a", "45m");
+    assertThat(first.every()).contains(Duration.ofMinutes(45));
+
+    assertThat(startAndStop("b", "PT45M").nextRunAt()).isEqualTo(first.nextRunAt());
+    assertThat(startAndStop("c", "2h").nextRunAt().orElseThrow())
+        .isAfter(first.nextRunAt().orElseThrow().plus(Duration.ofHours(1)));
+  }
+
+  private ScheduleInfo startAndStop(String folder, String every) {
+    List<String> settings = new ArrayList<>(settings(folder, "shop", "-"));
+    settings.add("every=" + every);
+    try (var context = applications.start(settings, Cleaner.class)) {
+      return context.getBean(JobClient.class).schedules().getFirst();
+    }
+  }
+
+  @Test
   void secondApplicationWithTheSameScheduledHandlerDoesNotStart() {
     JobClient archive = start("a", "archive", AT_THREE).getBean(JobClient.class);
 
@@ -147,7 +168,7 @@ class ScheduledMethodsTest {
     return TestApplications.instance(
         data.resolve(folder),
         "",
-        "grapevine.storage.url=" + store,
+        "grapevine.storage.url=" + store.replace("jdbc:postgresql:", "postgres:"),
         "spring.application.name=" + name,
         "cron=" + cron);
   }

@@ -7,11 +7,12 @@ import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.loop.PeriodicTask;
-import io.grapevine.coordination.schedule.Cron;
+import io.grapevine.coordination.schedule.Recurrence;
 import io.grapevine.coordination.schedule.Schedule;
 import io.grapevine.coordination.schedule.ScheduleGuard;
 import io.grapevine.coordination.schedule.ScheduleService;
 import io.grapevine.coordination.schedule.ScheduleStore;
+import io.grapevine.coordination.schedule.ScheduleStore.Tick;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobOptions;
@@ -26,6 +27,7 @@ import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -34,21 +36,21 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Manages cron schedules, and runs the background task that creates a job at each tick.
+ * Manages schedules, and runs the background task that creates a job at each tick.
  *
- * <p>Each tick is a single transaction that advances the schedule's next run time, unless another
- * requester already has, and stores the job. A tick therefore creates at most one job, regardless
- * of the number of requesters or of crashes. The next run time is computed from the current time,
- * so all ticks missed while every requester was down produce a single job. If the clock is set
- * back, the schedule keeps its planned time, unless the jump is so large that the clock must have
- * been wrong before. Thread-safe.
+ * <p>One transaction advances a schedule's next run time, unless another requester already has, and
+ * stores the tick's job. A tick therefore creates at most one job, regardless of the number of
+ * requesters or of crashes. The next run time is computed from the current time, so all ticks
+ * missed while every requester was down produce a single job. If the clock is set back, the
+ * schedule keeps its planned time, unless the jump is so large that the clock must have been wrong
+ * before. Thread-safe.
  */
 public final class Schedules implements ScheduleService, AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(Schedules.class);
 
-  private static final int MAX_PER_CLIENT = 1_000;
-  private static final int MAX_COUNT = 10_000;
+  private static final int MAX_PER_CLIENT = 10_000;
+  private static final int MAX_COUNT = 100_000;
 
   /**
    * Maximum sleep time. It is short because the wall clock may jump, and other requesters may add
@@ -63,7 +65,7 @@ public final class Schedules implements ScheduleService, AutoCloseable {
    */
   private static final Duration CORRECTION = Duration.ofHours(3);
 
-  /** Interval for reporting a corrupt schedule, whose cron expression cannot be read. */
+  /** Interval for reporting a corrupt schedule, whose recurrence cannot be read. */
   private static final Duration DAMAGED_INTERVAL = Duration.ofMinutes(1);
 
   /** Maximum number of missed ticks to count per outage. */
@@ -103,7 +105,11 @@ public final class Schedules implements ScheduleService, AutoCloseable {
 
   @Override
   public PutResult put(
-      String name, Cron cron, JobRequest job, Schedule.Origin origin, @Nullable Boolean isPaused) {
+      String name,
+      Recurrence recurrence,
+      JobRequest job,
+      Schedule.Origin origin,
+      @Nullable Boolean isPaused) {
     Schedule.Id id = new Schedule.Id(name, job.client());
     Admission admission = peer.admission();
     boolean isNew = store.find(id).isEmpty();
@@ -116,7 +122,7 @@ public final class Schedules implements ScheduleService, AutoCloseable {
     JobEvent.Submitted template =
         admission.entry(
             admission.jobFor(job.withOptions(job.options().toBuilder().labels(labels).build())));
-    store.put(id, origin, cron, template, wallClock.instant(), isPaused);
+    store.put(id, origin, recurrence, template, wallClock.instant(), isPaused);
     task.wake();
     return new Stored(
         store
@@ -134,7 +140,7 @@ public final class Schedules implements ScheduleService, AutoCloseable {
   private static Instant next(Schedule schedule, Instant after) {
     return schedule.definition() == null
         ? after.plus(DAMAGED_INTERVAL)
-        : schedule.definition().cron().next(after);
+        : schedule.definition().recurrence().next(after, schedule.nextRunAt());
   }
 
   @Override
@@ -225,6 +231,11 @@ public final class Schedules implements ScheduleService, AutoCloseable {
   }
 
   @Override
+  public List<Schedule> listAnnotated() {
+    return store.listAnnotated();
+  }
+
+  @Override
   public void delete(Schedule.Id id) {
     store.delete(id);
   }
@@ -235,16 +246,23 @@ public final class Schedules implements ScheduleService, AutoCloseable {
     // Read the flag before querying the store. Otherwise a schedule that is deleted after the
     // query, but before the flag is set, could still fire.
     boolean firesAll = firesAnnotated;
-    store.due(now, now.plus(CORRECTION)).stream()
-        .filter(it -> firesAll || it.origin() != Schedule.Origin.ANNOTATION)
-        .forEach(schedule -> advance(schedule, now));
+    List<Tick> due =
+        store.due(now, now.plus(CORRECTION)).stream()
+            .filter(it -> firesAll || it.origin() != Schedule.Origin.ANNOTATION)
+            .map(schedule -> tickOf(schedule, now))
+            .toList();
+    if (!due.isEmpty()) {
+      List<Tick> stored = store.advance(due);
+      peer.stored(stored.stream().map(Tick::job).filter(Objects::nonNull).toList());
+      stored.forEach(this::handleSkips);
+    }
     ScheduleStore.Outlook outlook = store.outlook();
     peer.listeners().notifyEach(each -> each.stuckSchedulesCounted(outlook.stuck()));
     Duration untilNext = Duration.between(wallClock.instant(), outlook.nextRunAt());
     return firesAll ? Comparables.max(MIN_SLEEP, Comparables.min(untilNext, MAX_SLEEP)) : MAX_SLEEP;
   }
 
-  private void advance(Schedule schedule, Instant now) {
+  private Tick tickOf(Schedule schedule, Instant now) {
     long due =
         Stream.iterate(schedule.nextRunAt(), at -> !at.isAfter(now), at -> next(schedule, at))
             .limit(MAX_MISSED)
@@ -255,29 +273,29 @@ public final class Schedules implements ScheduleService, AutoCloseable {
     long skipped = job == null ? due : due - 1;
     Schedule.Skips skips =
         skipped == 0 ? null : new Schedule.Skips(skipped, now, reason.orElse(MISSED));
-    if (!store.advance(schedule, new ScheduleStore.Tick(now, next(schedule, now), job, skips))) {
+    return new Tick(schedule, now, next(schedule, now), job, skips);
+  }
+
+  private void handleSkips(Tick tick) {
+    Schedule schedule = tick.schedule();
+    Schedule.Skips skips = tick.skips();
+    if (skips == null) {
       return;
     }
-    if (job != null) {
-      peer.stored(List.of(job));
-    } else if (due > 0
-        && schedule.lastJob() != null
-        && schedule.lastStatus() == JobStatus.SCHEDULED) {
+    if (schedule.lastJob() != null && schedule.lastStatus() == JobStatus.SCHEDULED) {
       // The tick was skipped because the previous job is still waiting. Run that job now, because
       // its retry backoff may be far longer than the interval between ticks.
       peer.runNow(schedule.lastJob());
     }
-    if (skips != null) {
-      boolean isNewReason =
-          schedule.skips() == null || !schedule.skips().reason().equals(skips.reason());
-      LOG.atLevel(isNewReason ? Level.WARN : Level.DEBUG)
-          .log(
-              "The schedule {} of {} skipped a tick. {}",
-              schedule.id().name(),
-              schedule.id().client(),
-              skips.reason());
-      peer.listeners().notifyEach(each -> each.ticksSkipped(skipped));
-    }
+    boolean isRepeated =
+        schedule.skips() != null && schedule.skips().reason().equals(skips.reason());
+    LOG.atLevel(isRepeated || schedule.lastStatus() == JobStatus.RUNNING ? Level.DEBUG : Level.WARN)
+        .log(
+            "The schedule {} of {} skipped a tick. {}",
+            schedule.id().name(),
+            schedule.id().client(),
+            skips.reason());
+    peer.listeners().notifyEach(each -> each.ticksSkipped(skips.count()));
   }
 
   @Override

@@ -11,8 +11,10 @@ import java.time.zone.ZoneOffsetTransition;
 import java.time.zone.ZoneRules;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.springframework.scheduling.support.CronExpression;
 
 /**
@@ -24,7 +26,7 @@ import org.springframework.scheduling.support.CronExpression;
  * local time fires on its first occurrence. An expression that matches every hour follows elapsed
  * time, without a gap.
  */
-public final class Cron {
+public final class Cron implements Recurrence {
   private static final int MAX_LENGTH = 200;
 
   /** The number of values of each field, from the seconds to the day of the week. */
@@ -84,8 +86,8 @@ public final class Cron {
     return zone;
   }
 
-  /** The first tick after this moment. */
-  public Instant next(Instant after) {
+  @Override
+  public Instant next(Instant after, Instant anchor) {
     if (isHourly) {
       return nextInRealTime(after);
     }
@@ -117,8 +119,21 @@ public final class Cron {
     }
   }
 
-  /** Whether both have the same expression and zone. */
-  public boolean isSameAs(Cron other) {
-    return expression.equals(other.expression) && zone.equals(other.zone);
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof Cron cron
+        && expression.equals(cron.expression)
+        && zone.equals(cron.zone);
+  }
+
+  @Override
+  public int hashCode() {
+    return Objects.hash(expression, zone);
+  }
+
+  /** Returns the expression and the zone, as in {@code 0 3 * * * Europe/Berlin}. */
+  @Override
+  public String toString() {
+    return expression + " " + zone;
   }
 }

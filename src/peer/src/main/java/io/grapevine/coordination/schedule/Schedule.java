@@ -8,9 +8,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A schedule that creates a job at each tick of a cron expression.
+ * A schedule that creates a job at each tick of a cron expression or an interval.
  *
- * @param definition the cron expression and the job, or null if they are damaged in the store
+ * @param definition the recurrence and the job, or null if they are damaged in the store
  * @param nextRunAt the time of the next tick. It may be in the past if no requester was running at
  *     that time, or while the schedule is paused
  * @param plannedAt when the schedule was last stored or advanced to its next tick
@@ -31,16 +31,16 @@ public record Schedule(
   /**
    * Identifies a schedule. Names are unique per client.
    *
-   * @param name a name of 1 to 63 letters, digits and {@code . _ -}
+   * @param name a name that {@link #isName} accepts
    */
   public record Id(String name, String client) {}
 
   /**
-   * A schedule's cron expression and job template.
+   * When a schedule ticks, and what it submits.
    *
    * @param job the template for the submitted jobs, each of which gets a new id
    */
-  public record Definition(Cron cron, JobSpec job) {}
+  public record Definition(Recurrence recurrence, JobSpec job) {}
 
   /** How a schedule was created, which determines when it stops automatically. */
   public enum Origin {
@@ -69,6 +69,11 @@ public record Schedule(
    * The job label that holds the name of the schedule that created the job. Clients cannot set it.
    */
   public static final String LABEL = "schedule";
+
+  /** What a name consists of, for error messages. */
+  public static final String NAME_RULE =
+      "1 to 63 ASCII letters, digits, dots, underscores and hyphens, starting with a letter or"
+          + " digit";
 
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}");
 

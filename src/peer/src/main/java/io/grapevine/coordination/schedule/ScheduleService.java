@@ -31,7 +31,11 @@ public interface ScheduleService {
    * @param isPaused whether the schedule is paused, or null to leave that unchanged
    */
   PutResult put(
-      String name, Cron cron, JobRequest job, Schedule.Origin origin, @Nullable Boolean isPaused);
+      String name,
+      Recurrence recurrence,
+      JobRequest job,
+      Schedule.Origin origin,
+      @Nullable Boolean isPaused);
 
   /** Returns why {@link #put} would refuse this schedule now, or empty if it would store it. */
   Optional<Submission> refusal(String name, JobRequest job);
@@ -60,6 +64,9 @@ public interface ScheduleService {
 
   /** See {@link ScheduleStore#list}. */
   List<Schedule> list(@Nullable String client, Schedule.Id after, int limit);
+
+  /** Lists the schedules of annotated methods of all clients. */
+  List<Schedule> listAnnotated();
 
   /** Deletes a schedule, but not the jobs that it has created. */
   void delete(Schedule.Id id);

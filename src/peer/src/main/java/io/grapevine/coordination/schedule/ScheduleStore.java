@@ -1,6 +1,7 @@
 package io.grapevine.coordination.schedule;
 
 import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobStatus;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -13,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 public interface ScheduleStore {
   /**
    * Adds or replaces a schedule. A replacement keeps the last job, and also the next tick if the
-   * expression and the zone are the same.
+   * recurrence is the same.
    *
    * @param template the submission of the schedule's job
    * @param isPaused whether the schedule is paused, or null to leave that unchanged
@@ -21,7 +22,7 @@ public interface ScheduleStore {
   void put(
       Schedule.Id id,
       Schedule.Origin origin,
-      Cron cron,
+      Recurrence recurrence,
       JobEvent.Submitted template,
       Instant now,
       @Nullable Boolean isPaused);
@@ -39,6 +40,9 @@ public interface ScheduleStore {
    */
   List<Schedule> list(@Nullable String client, Schedule.Id after, int limit);
 
+  /** Lists the schedules of annotated methods of all clients. */
+  List<Schedule> listAnnotated();
+
   /** Counts the schedules of one client, or of all clients if {@code client} is null. */
   long count(@Nullable String client);
 
@@ -54,7 +58,8 @@ public interface ScheduleStore {
    * A summary of the schedules that are not paused.
    *
    * @param nextRunAt the earliest tick; {@link Instant#MAX} if there is none
-   * @param stuck how many schedules have skipped their last two ticks
+   * @param stuck how many schedules have skipped their last two ticks, both for another reason than
+   *     a running job
    */
   record Outlook(Instant nextRunAt, int stuck) {}
 
@@ -63,21 +68,29 @@ public interface ScheduleStore {
   /**
    * The changes that one tick makes to a schedule.
    *
+   * @param schedule the schedule as it was read
    * @param next the time of the following tick
    * @param job the submission of the tick's job, or null if the tick creates none
    * @param skips the skipped ticks, or null if there are none
    */
   record Tick(
+      Schedule schedule,
       Instant now,
       Instant next,
       JobEvent.@Nullable Submitted job,
-      Schedule.@Nullable Skips skips) {}
+      Schedule.@Nullable Skips skips) {
+    /** Whether the tick is skipped for another reason than a previous job that is still running. */
+    public boolean isObstructed() {
+      return job == null && skips != null && schedule.lastStatus() != JobStatus.RUNNING;
+    }
+  }
 
   /**
-   * Stores a tick in one transaction. Returns false if the schedule has changed since it was read,
-   * for example because another requester has already stored this tick.
+   * Stores ticks with their jobs in one transaction, and returns those that it has stored. It omits
+   * a tick whose schedule has changed since it was read, for example because another requester has
+   * already stored that tick.
    */
-  boolean advance(Schedule schedule, Tick tick);
+  List<Tick> advance(List<Tick> ticks);
 
   /**
    * Stores a manually triggered job. Returns false if the schedule has created another job since it

@@ -3,6 +3,8 @@ package io.grapevine.storage.jobs;
 import static java.util.Objects.requireNonNullElse;
 
 import io.grapevine.coordination.schedule.Cron;
+import io.grapevine.coordination.schedule.Interval;
+import io.grapevine.coordination.schedule.Recurrence;
 import io.grapevine.coordination.schedule.Schedule;
 import io.grapevine.coordination.schedule.ScheduleStore;
 import io.grapevine.coordination.store.EventCodec;
@@ -24,8 +26,11 @@ import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.core.RowMapper;
 
@@ -47,23 +52,22 @@ final class SqlScheduleStore implements ScheduleStore {
   public void put(
       Schedule.Id id,
       Schedule.Origin origin,
-      Cron cron,
+      Recurrence recurrence,
       JobEvent.Submitted template,
       Instant now,
       @Nullable Boolean isPaused) {
     JobSpec job = template.spec();
-    Instant next = cron.next(now);
-    Optional<Schedule.Definition> old = find(id).map(Schedule::definition);
-    boolean keepsTick = old.filter(it -> it.cron().isSameAs(cron)).isPresent();
+    Optional<Schedule> stored = find(id);
+    Optional<Schedule.Definition> old = stored.map(Schedule::definition);
+    boolean keepsTick = old.filter(it -> it.recurrence().equals(recurrence)).isPresent();
+    Instant next = recurrence.next(now, keepsTick ? stored.orElseThrow().nextRunAt() : now);
     write(
         batch -> {
           batch.execute(
-              sql.get("put")
+              withRecurrence(sql.get("put"), recurrence)
                   .with("name", id.name())
                   .with("client", id.client())
                   .with("origin", origin)
-                  .with("cron", cron.expression())
-                  .with("zone", cron.zone().getId())
                   .with("template", EventCodec.encode(template))
                   .with("payload", job.payload().bytes().array())
                   .with("next_run_at", next)
@@ -81,6 +85,15 @@ final class SqlScheduleStore implements ScheduleStore {
           }
         });
     backend.wake();
+  }
+
+  private static Sql withRecurrence(Sql put, Recurrence recurrence) {
+    return switch (recurrence) {
+      case Cron cron ->
+          put.with("cron", cron.expression()).with("zone", cron.zone().getId()).with("every", null);
+      case Interval(Duration length) ->
+          put.with("cron", "").with("zone", "").with("every", length.toNanos());
+    };
   }
 
   /** Compares two templates without their ids and traces, which differ for each request. */
@@ -116,22 +129,24 @@ final class SqlScheduleStore implements ScheduleStore {
 
   @Override
   public List<Schedule> list(@Nullable String client, Schedule.Id after, int limit) {
-    String own = requireNonNullElse(client, "");
+    Sql list = client == null ? sql.get("list") : sql.get("list_of_client").with("client", client);
     return select(
-        sql.get("list")
-            .with("client", own)
-            .with("after_name", after.name())
+        list.with("after_name", after.name())
             .with("after_client", after.client())
             .with("limit", limit),
         SqlScheduleStore::schedule);
   }
 
   @Override
+  public List<Schedule> listAnnotated() {
+    return select(sql.get("list_annotated"), SqlScheduleStore::schedule);
+  }
+
+  @Override
   public long count(@Nullable String client) {
-    return select(
-            sql.get("count").with("client", requireNonNullElse(client, "")),
-            (row, _) -> row.getLong(1))
-        .getFirst();
+    Sql count =
+        client == null ? sql.get("count") : sql.get("count_of_client").with("client", client);
+    return select(count, (row, _) -> row.getLong(1)).getFirst();
   }
 
   @Override
@@ -143,9 +158,9 @@ final class SqlScheduleStore implements ScheduleStore {
 
   @Override
   public List<Schedule> due(Instant now, Instant plannedAfter) {
-    return select(
-        sql.get("due").with("now", now).with("planned_after", plannedAfter),
-        SqlScheduleStore::schedule);
+    return Stream.of(sql.get("due"), sql.get("planned_after").with("time", plannedAfter))
+        .flatMap(query -> select(query.with("now", now), SqlScheduleStore::schedule).stream())
+        .toList();
   }
 
   @Override
@@ -157,48 +172,57 @@ final class SqlScheduleStore implements ScheduleStore {
   }
 
   @Override
-  public boolean advance(Schedule schedule, Tick tick) {
-    String name = schedule.id().name();
-    String client = schedule.id().client();
-    JobEvent.Submitted job = tick.job();
+  public List<Tick> advance(List<Tick> ticks) {
+    List<Tick> stored =
+        StoreFailures.await(database.writer().call(batch -> advance(batch, ticks)), WRITE_TIMEOUT);
+    for (Tick tick : stored) {
+      if (tick.job() != null) {
+        backend.stored(tick.job().spec(), tick.job().spec().needsPromotion());
+      }
+    }
+    return stored;
+  }
+
+  private List<Tick> advance(WriteBatch batch, List<Tick> ticks) throws SQLException {
+    List<Sql> locks = ticks.stream().map(tick -> lockIfUnchanged(tick.schedule())).toList();
+    Set<Schedule.Id> locked = new HashSet<>(batch.queryAll(locks, SqlScheduleStore::id));
+    List<Tick> ours = ticks.stream().filter(it -> locked.contains(it.schedule().id())).toList();
+    batch.executeAll(ours.stream().map(this::update).toList());
+    for (Tick tick : ours) {
+      if (tick.job() != null) {
+        backend.tables.insert(batch, backend.jobs().unclaimed(tick.job(), null), _ -> {});
+      }
+    }
+    return ours;
+  }
+
+  private Sql lockIfUnchanged(Schedule schedule) {
+    return sql.get("lock_if_unchanged")
+        .with("name", schedule.id().name())
+        .with("client", schedule.id().client())
+        .with("next_run_at", schedule.nextRunAt())
+        .with("planned_at", schedule.plannedAt())
+        .with("last_job", schedule.lastJob());
+  }
+
+  private Sql update(Tick tick) {
     Schedule.Skips skips = tick.skips();
-    SqlJobStore.Condition isOurTick =
-        batch -> {
-          if (batch.execute(
-                  sql.get("advance")
-                      .with("next_run_at", tick.next())
-                      .with("now", tick.now())
-                      .with("name", name)
-                      .with("client", client)
-                      .with("old_next_run_at", schedule.nextRunAt())
-                      .with("old_planned_at", schedule.plannedAt()))
-              == 0) {
-            return false;
-          }
-          if (skips != null) {
-            batch.execute(
-                sql.get("record_skip")
-                    .with("count", skips.count())
-                    .with("now", tick.now())
-                    .with("reason", skips.reason())
-                    .with("name", name)
-                    .with("client", client));
-          }
-          return job == null || recordJob(batch, schedule, job.job());
-        };
-    return job == null
-        ? StoreFailures.await(database.writer().call(isOurTick::holds), WRITE_TIMEOUT)
-        : enqueueIf(job, isOurTick);
+    return sql.get("advance")
+        .with("name", tick.schedule().id().name())
+        .with("client", tick.schedule().id().client())
+        .with("next_run_at", tick.next())
+        .with("now", tick.now())
+        .with("job", tick.job() == null ? null : tick.job().job())
+        .with("skips", skips == null ? 0L : skips.count())
+        .with("reason", skips == null ? null : skips.reason())
+        .with("is_obstructed", tick.isObstructed());
   }
 
   @Override
   public boolean run(Schedule schedule, JobEvent.Submitted job) {
-    return enqueueIf(job, batch -> recordJob(batch, schedule, job.job()));
-  }
-
-  private boolean enqueueIf(JobEvent.Submitted job, SqlJobStore.Condition condition) {
-    return StoreFailures.await(backend.jobs().enqueueIf(job, null, condition), WRITE_TIMEOUT)
-        .isPresent();
+    var stored =
+        backend.jobs().enqueueIf(job, null, batch -> recordJob(batch, schedule, job.job()));
+    return StoreFailures.await(stored, WRITE_TIMEOUT).isPresent();
   }
 
   private boolean recordJob(WriteBatch batch, Schedule schedule, JobId job) throws SQLException {
@@ -221,13 +245,17 @@ final class SqlScheduleStore implements ScheduleStore {
     return StoreFailures.read(database.query(query, mapper)::list);
   }
 
+  private static Schedule.Id id(ResultSet row, int number) throws SQLException {
+    return new Schedule.Id(row.getString("name"), row.getString("client"));
+  }
+
   private static Schedule schedule(ResultSet row, int number) throws SQLException {
     byte[] last = row.getBytes("last_job");
     String status = row.getString("last_status");
     long skipped = row.getLong("skipped");
     Instant skippedAt = Columns.instant(row, "skipped_at");
     return new Schedule(
-        new Schedule.Id(row.getString("name"), row.getString("client")),
+        id(row, number),
         Schedule.Origin.valueOf(row.getString("origin")),
         definition(row),
         row.getInt("paused") == 1,
@@ -246,9 +274,13 @@ final class SqlScheduleStore implements ScheduleStore {
     try {
       JobSpec job = ((JobEvent.Submitted) EventCodec.decode(row.getString("template"))).spec();
       Content payload = Content.of(job.payload().mediaType(), row.getBytes("payload"));
-      Cron cron = new Cron(row.getString("cron"), ZoneId.of(row.getString("zone")));
+      long every = row.getLong("every");
+      Recurrence recurrence =
+          every == 0
+              ? new Cron(row.getString("cron"), ZoneId.of(row.getString("zone")))
+              : new Interval(Duration.ofNanos(every));
       return payload.digest().equals(job.payload().digest())
-          ? new Schedule.Definition(cron, job.withPayload(payload))
+          ? new Schedule.Definition(recurrence, job.withPayload(payload))
           : null;
     } catch (IllegalArgumentException | ClassCastException | DateTimeException damaged) {
       return null;

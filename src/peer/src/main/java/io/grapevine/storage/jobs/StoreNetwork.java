@@ -84,7 +84,7 @@ public final class StoreNetwork {
     return ofLiving("schedules").flatMap(Declaration::parse).toList();
   }
 
-  /** A scheduled method, with the name of its application, and its cron expression and zone. */
+  /** A scheduled method, with the name of its application, and its recurrence as text. */
   public record Declaration(String name, String application, String times) {
     String toWord() {
       return Stream.of(name, application, times)

@@ -9,7 +9,8 @@
 version <= ${version}
 
 -- name: select
-SELECT name, client, origin, paused, next_run_at, planned_at, last_job, skipped, skipped_at, skip_reason, cron, zone, template, payload,
+SELECT name, client, origin, paused, next_run_at, planned_at, last_job, skipped, skipped_at, skip_reason,
+  cron, zone, every, template, payload,
   coalesce((SELECT coalesce(outcome, status) FROM ${schema}.jobs WHERE id = last_job), last_outcome) AS last_status
 FROM ${schema}.schedules WHERE ${readable}
 
@@ -17,22 +18,34 @@ FROM ${schema}.schedules WHERE ${readable}
 ${select} AND name = :name AND client = :client
 
 -- name: list
-${select} AND :client IN ('', client) AND (name, client) > (:after_name, :after_client) ORDER BY name, client LIMIT :limit
+${select} AND (name, client) > (:after_name, :after_client) ORDER BY name, client LIMIT :limit
+
+-- name: list_of_client
+${select} AND client = :client AND name >= :after_name AND (name > :after_name OR client > :after_client) ORDER BY name LIMIT :limit
+
+-- name: list_annotated
+${select} AND origin = 'ANNOTATION'
 
 -- name: due
-${select} AND paused = 0 AND (next_run_at <= :now OR planned_at > :planned_after) ORDER BY next_run_at LIMIT 100
+${select} AND paused = 0 AND next_run_at <= :now ORDER BY next_run_at LIMIT 100
+
+-- name: planned_after
+${select} AND paused = 0 AND planned_at > :time AND next_run_at + 0 > :now ORDER BY planned_at LIMIT 100
 
 -- name: count
-SELECT count(*) FROM ${schema}.schedules WHERE :client IN ('', client)
+SELECT count(*) FROM ${schema}.schedules
+
+-- name: count_of_client
+${count} WHERE client = :client
 
 -- name: outlook
-SELECT min(next_run_at) AS next_run_at, count(CASE WHEN skipped_in_row > 1 THEN 1 END) AS skipping
-FROM ${schema}.schedules WHERE paused = 0 AND ${readable}
+SELECT (SELECT next_run_at FROM ${schema}.schedules WHERE paused = 0 AND ${readable} ORDER BY next_run_at LIMIT 1) AS next_run_at,
+  (${count} WHERE paused = 0 AND skipped_in_row > 1 AND ${readable}) AS skipping
 
 -- name: put
-INSERT INTO ${schema}.schedules AS kept (name, client, origin, paused, version, cron, zone, template, payload, next_run_at, planned_at)
-VALUES (:name, :client, :origin, 0, ${version}, :cron, :zone, :template, :payload, :next_run_at, :planned_at)
-ON CONFLICT (name, client) DO UPDATE SET origin = excluded.origin, cron = excluded.cron, zone = excluded.zone,
+INSERT INTO ${schema}.schedules AS kept (name, client, origin, paused, version, cron, zone, every, template, payload, next_run_at, planned_at)
+VALUES (:name, :client, :origin, 0, ${version}, :cron, :zone, :every, :template, :payload, :next_run_at, :planned_at)
+ON CONFLICT (name, client) DO UPDATE SET origin = excluded.origin, cron = excluded.cron, zone = excluded.zone, every = excluded.every,
   version = excluded.version, template = excluded.template, payload = excluded.payload, planned_at = excluded.planned_at,
   next_run_at = CASE WHEN :keeps_tick = 1 THEN kept.next_run_at ELSE excluded.next_run_at END
 
@@ -45,20 +58,25 @@ UPDATE ${schema}.jobs SET cancellation = 'its schedule was changed before it sta
 WHERE id = (SELECT last_job FROM ${schema}.schedules WHERE name = :name AND client = :client)
   AND coalesce(outcome, worker, cancellation) IS NULL
 
+-- name: lock_if_unchanged
+-- Finds no row if the schedule has changed since it was read, or if another requester is processing its tick.
+-- The addition keeps the planner from an index of times, in which thousands of schedules can have the same value.
+${forEach name text, client text, next_run_at bigint, planned_at bigint, last_job bytea}
+SELECT name, client FROM ${schema}.schedules WHERE name = given.name AND client = given.client AND paused + 0 = 0
+  AND next_run_at = given.next_run_at AND planned_at = given.planned_at AND last_job IS NOT DISTINCT FROM given.last_job ${skipLocked}
+
 -- name: advance
--- Updates no row if the schedule has changed since it was read, or if another requester has already processed this
--- tick.
-UPDATE ${schema}.schedules SET next_run_at = :next_run_at, planned_at = :now
-WHERE name = :name AND client = :client AND paused = 0 AND next_run_at = :old_next_run_at AND planned_at = :old_planned_at
+UPDATE ${schema}.schedules SET next_run_at = given.next_run_at, planned_at = given.now,
+  last_job = coalesce(given.job, last_job), last_outcome = CASE WHEN given.job IS NULL THEN last_outcome END,
+  skipped = skipped + given.skips, skipped_at = CASE WHEN given.skips > 0 THEN given.now ELSE skipped_at END,
+  skip_reason = coalesce(given.reason, skip_reason), skipped_in_row = (skipped_in_row + 1) * given.is_obstructed
+FROM ${rows name text, client text, next_run_at bigint, now bigint, job bytea, skips bigint, reason text, is_obstructed integer}
+WHERE schedules.name ${equals given.name} AND schedules.client ${equals given.client}
 
 -- name: record_job
 -- Updates no row if the schedule has submitted another job since it was read.
 UPDATE ${schema}.schedules SET last_job = :job, last_outcome = NULL, skipped_in_row = 0
 WHERE name = :name AND client = :client AND (last_job IS NULL OR last_job IN (:last_job, :job))
-
--- name: record_skip
-UPDATE ${schema}.schedules SET skipped = skipped + :count, skipped_in_row = skipped_in_row + 1, skipped_at = :now, skip_reason = :reason
-WHERE name = :name AND client = :client
 
 -- name: delete
 DELETE FROM ${schema}.schedules WHERE name = :name AND client = :client

@@ -21,8 +21,11 @@ import io.grapevine.coordination.queue.StoredQueue.Reason;
 import io.grapevine.coordination.queue.StoredQueue.Size;
 import io.grapevine.coordination.queue.StoredQueue.Wait;
 import io.grapevine.coordination.schedule.Cron;
+import io.grapevine.coordination.schedule.Interval;
+import io.grapevine.coordination.schedule.Recurrence;
 import io.grapevine.coordination.schedule.Schedule;
 import io.grapevine.coordination.schedule.ScheduleService;
+import io.grapevine.coordination.schedule.ScheduleStore;
 import io.grapevine.coordination.store.Deletions;
 import io.grapevine.coordination.store.JobQuery;
 import io.grapevine.coordination.store.JobStore;
@@ -89,6 +92,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -570,6 +574,97 @@ abstract class ScheduledJobsContract {
   }
 
   @Test
+  void intervalKeepsItsGridAcrossPutsRestartsOutagesAndPauses() {
+    Interval interval = new Interval(MINUTE.multipliedBy(45));
+    clock.jump(MINUTE);
+    Instant before = clock.instant();
+    putSchedule(interval, null);
+    Instant first = schedule().nextRunAt();
+    assertThat(first.minus(interval.length())).isBetween(before, clock.instant());
+
+    assertThat(tickAfter(MINUTE.multipliedBy(44))).isEmpty();
+    putSchedule(interval, false);
+    restart();
+    assertThat(schedule().nextRunAt()).isEqualTo(first);
+
+    List<JobId> jobs = tickAfter(MINUTE.multipliedBy(100));
+    assertThat(jobs).hasSize(1);
+    assertSkips(2, "No requester");
+    assertThat(schedule().nextRunAt()).isEqualTo(first.plus(MINUTE.multipliedBy(3 * 45)));
+
+    requester.schedules.setPaused(schedule(), true);
+    assertThat(tickAfter(HOUR)).isEqualTo(jobs);
+    putSchedule(interval, false);
+    assertThat(schedule().nextRunAt()).isEqualTo(first.plus(MINUTE.multipliedBy(4 * 45)));
+  }
+
+  @Test
+  void intervalThatChangesCountsFromTheChange() {
+    putSchedule(new Interval(HOUR), null);
+    clock.jump(MINUTE.multipliedBy(50));
+    putSchedule(new Interval(MINUTE.multipliedBy(30)), null);
+
+    assertThat(tickAfter(MINUTE.multipliedBy(29))).isEmpty();
+    assertThat(tickAfter(MINUTE)).hasSize(1);
+
+    putHourlySchedule();
+    assertThat(requireNonNull(schedule().definition()).recurrence()).isInstanceOf(Cron.class);
+  }
+
+  @Test
+  void intervalResumesAfterTheClockWasAYearAhead() {
+    putSchedule(new Interval(HOUR), null);
+    requester.succeed(tickAfter(YEAR).getFirst());
+    assertThat(tickAfter(YEAR.negated())).hasSize(1);
+    assertThat(tickAfter(HOUR)).hasSize(2);
+  }
+
+  @Test
+  void schedulesThatAreDueTogetherEachMakeOneJob() {
+    JobRequest job = unserved(JobOptions.builder());
+    for (int number = 0; number < 250; number++) {
+      var _ =
+          requester.schedules.put(
+              "s" + number, new Interval(HOUR), job, Schedule.Origin.CLIENT, null);
+    }
+    clock.jump(HOUR);
+
+    for (int pass = 0; pass < 4; pass++) {
+      var _ = requester.schedules.tick();
+    }
+
+    assertThat(requester.schedules.list(job.client(), new Schedule.Id("", ""), 1_000))
+        .hasSize(250)
+        .allMatch(it -> it.skips() == null && it.lastStatus() != null)
+        .extracting(Schedule::lastJob)
+        .doesNotHaveDuplicates();
+  }
+
+  @Test
+  void tickIsNotStoredIfItsScheduleWasRunByHandMeanwhile() {
+    putHourlySchedule();
+    Schedule stale = schedule();
+    var _ = requester.schedules.run(stale);
+    var tick = new ScheduleStore.Tick(stale, clock.instant(), clock.instant(), null, null);
+
+    assertThat(storageOf(requester.store).schedules().advance(List.of(tick))).isEmpty();
+  }
+
+  @Test
+  void scheduleIsNotStuckWhileItsJobIsRunning() {
+    putHourlySchedule();
+    JobId first = tickAfter(HOUR).getFirst();
+    await(() -> schedule().lastStatus() == JobStatus.RUNNING);
+
+    for (int turn = 1; turn <= 3; turn++) {
+      assertThat(tickAfter(HOUR)).containsExactly(first);
+    }
+
+    assertSkips(3, first.toString());
+    assertThat(storageOf(requester.store).schedules().outlook().stuck()).isZero();
+  }
+
+  @Test
   void tickIsSkippedWhileThePreviousJobIsUnfinished() {
     putHourlySchedule();
     JobId first = tickAfter(HOUR).getFirst();
@@ -623,7 +718,7 @@ abstract class ScheduledJobsContract {
 
   @Test
   void scheduleCountsSkippedTurnsAndIsStuckUntilItMakesAJob() {
-    putHourlySchedule();
+    putSchedule(unserved(JobOptions.builder()), Schedule.Origin.CLIENT);
     JobId first = tickAfter(HOUR).getFirst();
     for (int turn = 1; turn <= 2; turn++) {
       assertThat(tickAfter(HOUR)).containsExactly(first);
@@ -675,7 +770,7 @@ abstract class ScheduledJobsContract {
         .put(
             schedule().id(),
             Schedule.Origin.CLIENT,
-            stored.cron(),
+            stored.recurrence(),
             requester.peer.admission().entry(template),
             clock.instant(),
             null);
@@ -1257,10 +1352,12 @@ abstract class ScheduledJobsContract {
   }
 
   private void putSchedule(String expression) {
+    putSchedule(new Cron(expression, ZoneOffset.UTC), null);
+  }
+
+  private void putSchedule(Recurrence recurrence, @Nullable Boolean isPaused) {
     JobRequest job = request("ada", JobOptions.builder().timeout(YEAR));
-    assertThat(
-            requester.schedules.put(
-                SCHEDULE, new Cron(expression, ZoneOffset.UTC), job, Schedule.Origin.CLIENT, null))
+    assertThat(requester.schedules.put(SCHEDULE, recurrence, job, Schedule.Origin.CLIENT, isPaused))
         .isInstanceOf(ScheduleService.Stored.class);
   }
 

@@ -39,7 +39,7 @@ class CronTest {
     Cron cron = new Cron(expression, BERLIN);
     String[] ticks = times.split(" ", -1);
     for (int i = 1; i < ticks.length; i++) {
-      assertThat(cron.next(utc(ticks[i - 1]))).as(name).isEqualTo(utc(ticks[i]));
+      assertThat(cron.next(utc(ticks[i - 1]), Instant.EPOCH)).as(name).isEqualTo(utc(ticks[i]));
     }
   }
 
@@ -75,7 +75,7 @@ class CronTest {
         Cron cron = new Cron(expression, zone);
         for (int minutes = -150; minutes <= 150; minutes += 5) {
           Instant after = change.getInstant().plus(Duration.ofMinutes(minutes));
-          assertThat(cron.next(after))
+          assertThat(cron.next(after, Instant.EPOCH))
               .as(name)
               .isAfter(after)
               .isBeforeOrEqualTo(after.plus(maxGap));

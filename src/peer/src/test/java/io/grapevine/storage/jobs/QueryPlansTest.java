@@ -189,13 +189,16 @@ class QueryPlansTest {
     Statements all = TestSql.statements(file, Dialect.SQLITE);
     // These have few rows, or are read from their beginning up to a limit.
     String small =
-        "given|json_each|CONSTANT|next|head|upward|afresh|below|uncounted|timed|ended|cancelled|found|queues|schedules|file_accounts|changed_jobs|changed_files|jobs"
-            + " USING INDEX jobs_cancelled_parents";
+        "given|json_each|CONSTANT|next|head|upward|afresh|below|uncounted|timed|ended|cancelled|found|queues|file_accounts|changed_jobs|changed_files|jobs"
+            + " USING INDEX jobs_cancelled_parents|schedules USING (COVERING )?INDEX"
+            + " schedules_(annotated|stuck|by_time)";
     Pattern scan = Pattern.compile("^SCAN (?!(" + small + ")\\b)|AUTOMATIC");
     try (Database database = Database.open(DatabaseConfig.of(Database.MEMORY))) {
       assertThat(names(file))
           // Only PostgreSQL runs these two.
           .filteredOn(name -> !name.matches("protect|require"))
+          // The first is only a part of other statements, and the second runs for a new schedule.
+          .filteredOn(name -> !(file.equals("schedules.sql") && name.matches("select|count")))
           .allSatisfy(
               name ->
                   assertThat(plan(database, all.get(name).text()))

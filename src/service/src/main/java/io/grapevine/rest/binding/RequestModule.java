@@ -81,10 +81,7 @@ final class RequestModule extends SimpleModule {
         text("must be a peer id, as in /api/v1/workers", it -> PeerId.ofText(it).orElse(null)));
     addDeserializer(
         WorkType.class,
-        text(
-            "must be a string of 1 to 64 lower-case letters, digits, dots and hyphens, such as"
-                + " web-scrape",
-            WorkType::new));
+        text("must be a string of " + WorkType.NAME_RULE + ", such as web-scrape", WorkType::new));
     addDeserializer(RawJson.class, new Raw());
     setDeserializerModifier(new Modifier());
   }

@@ -8,6 +8,8 @@ import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.directory.WorkCatalog;
 import io.grapevine.coordination.schedule.Cron;
+import io.grapevine.coordination.schedule.Interval;
+import io.grapevine.coordination.schedule.Recurrence;
 import io.grapevine.coordination.schedule.Schedule;
 import io.grapevine.coordination.schedule.ScheduleService;
 import io.grapevine.job.Job;
@@ -27,6 +29,7 @@ import io.grapevine.rest.problem.ProblemType;
 import jakarta.validation.constraints.Max;
 import jakarta.validation.constraints.Min;
 import java.lang.reflect.RecordComponent;
+import java.time.Duration;
 import java.time.ZoneId;
 import java.util.Arrays;
 import java.util.List;
@@ -85,6 +88,7 @@ final class ScheduleController {
   record ScheduleSubmission(
       @Nullable String cron,
       @Nullable ZoneId zone,
+      @Nullable Duration every,
       @Nullable JobSubmission job,
       @Nullable Boolean paused)
       implements RequestRecord {
@@ -95,22 +99,40 @@ final class ScheduleController {
 
     @Override
     public void check(Errors errors) {
-      if (cron == null && zone == null && job == null && (paused != null || errors.has("paused"))) {
+      boolean hasInterval = every != null || errors.has("every");
+      boolean isOnlyPause = cron == null && zone == null && !hasInterval && job == null;
+      if (isOnlyPause && (paused != null || errors.has("paused"))) {
         return;
       }
-      try {
-        var _ = toCron();
-      } catch (IllegalArgumentException malformed) {
-        errors.add(
-            "must be a cron expression such as 0 3 * * *, but " + malformed.getMessage(), "cron");
+      if (hasInterval && (cron != null || zone != null)) {
+        errors.add("must be left out if the schedule has every", cron != null ? "cron" : "zone");
+      } else if (!hasInterval && cron == null) {
+        errors.add("must be a cron expression such as 0 3 * * *, unless you give every", "cron");
+      } else if (!errors.has("every")) {
+        checkRecurrence(errors);
       }
       if (job == null) {
         errors.add("must be an object in the format of a job submission", "job");
       }
     }
 
-    Cron toCron() {
-      return new Cron(requireNonNullElse(cron, ""), requireNonNullElse(zone, ZoneId.of("UTC")));
+    private void checkRecurrence(Errors errors) {
+      try {
+        var _ = recurrence();
+      } catch (IllegalArgumentException wrong) {
+        if (every == null) {
+          errors.add(
+              "must be a cron expression such as 0 3 * * *, but " + wrong.getMessage(), "cron");
+        } else {
+          errors.add("must be " + Interval.RANGE, "every");
+        }
+      }
+    }
+
+    Recurrence recurrence() {
+      return every == null
+          ? new Cron(requireNonNull(cron), requireNonNullElse(zone, ZoneId.of("UTC")))
+          : new Interval(every);
     }
   }
 
@@ -131,8 +153,7 @@ final class ScheduleController {
       Caller caller,
       ApiClient client) {
     if (!Schedule.isName(name)) {
-      throw Parameters.invalidParameter(
-          "name", "must be 1 to 63 letters, digits or characters of ._-");
+      throw Parameters.invalidParameter("name", "must consist of " + Schedule.NAME_RULE);
     }
 
     String owner = owner(submitter, caller, client);
@@ -143,7 +164,7 @@ final class ScheduleController {
     Schedule.Origin origin =
         owner.equals(client.name()) ? originOfCaller() : schedule(name, owner).origin();
     JobRequest job = reader.job(body.job(), owner, null);
-    return switch (schedules.put(name, body.toCron(), job, origin, body.paused())) {
+    return switch (schedules.put(name, body.recurrence(), job, origin, body.paused())) {
       case ScheduleService.Stored(Schedule schedule, boolean isNew) ->
           ResponseEntity.status(isNew ? HttpStatus.CREATED : HttpStatus.OK).body(view(schedule));
 

@@ -1,10 +1,14 @@
 package io.grapevine.rest.model;
 
 import io.grapevine.coordination.directory.WorkCatalog;
+import io.grapevine.coordination.schedule.Cron;
+import io.grapevine.coordination.schedule.Interval;
+import io.grapevine.coordination.schedule.Recurrence;
 import io.grapevine.coordination.schedule.Schedule;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.rest.binding.RawJson;
+import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
@@ -18,6 +22,7 @@ public record ScheduleView(
     String name,
     @Nullable String cron,
     @Nullable String zone,
+    @Nullable Duration every,
     @Nullable JobSubmission job,
     String submitter,
     boolean paused,
@@ -41,11 +46,13 @@ public record ScheduleView(
    */
   public static ScheduleView of(Schedule schedule, @Nullable String stopped, WorkCatalog catalog) {
     Schedule.Definition definition = schedule.definition();
+    Recurrence recurrence = definition == null ? null : definition.recurrence();
     Schedule.Skips skips = schedule.skips();
     return new ScheduleView(
         schedule.id().name(),
-        definition == null ? null : definition.cron().expression(),
-        definition == null ? null : definition.cron().zone().getId(),
+        recurrence instanceof Cron cron ? cron.expression() : null,
+        recurrence instanceof Cron cron ? cron.zone().getId() : null,
+        recurrence instanceof Interval interval ? interval.length() : null,
         definition == null ? null : template(definition.job(), catalog),
         schedule.id().client(),
         schedule.isPaused(),

@@ -29,8 +29,8 @@ public record HttpProperties(@DefaultValue Map<String, Endpoint> endpoints) {
       }
       if (!WorkType.isValid(name)) {
         throw new IllegalArgumentException(
-            "grapevine.http.endpoints has the invalid name '%s'; a work type is 1 to 64 lower-case letters, digits, dots and hyphens"
-                .formatted(name));
+            "grapevine.http.endpoints has the invalid name '%s'; a work type is %s"
+                .formatted(name, WorkType.NAME_RULE));
       }
     }
     endpoints = Map.copyOf(all);
@@ -61,7 +61,7 @@ public record HttpProperties(@DefaultValue Map<String, Endpoint> endpoints) {
     public Endpoint {
       Map<String, String> named = new HashMap<>();
       // HEADERS_X_API_KEY in an environment variable arrives as x.api.key.
-      headers.forEach((name, value) -> named.put(name.replace('.', '-'), value));
+      headers.forEach((name, value) -> named.put(name.replace('.', '-'), value.strip()));
       headers = Map.copyOf(named);
     }
 
