@@ -73,6 +73,7 @@ nav:
           - guides/language-models.md
       - Java and Spring Boot:
           - guides/spring-boot.md
+          - guides/java-schedulers.md
           - guides/spring-boot-dashboard.md
           - guides/spring-boot-testing.md
           - guides/spring-boot-database.md
