@@ -72,8 +72,8 @@ public final class Schedules implements ScheduleService, AutoCloseable {
   private static final int MAX_MISSED = 1_000;
 
   private static final String MISSED =
-      "No requester was running at the scheduled times, so the missed ticks were combined into one"
-          + " job.";
+      "No requester was running at the scheduled times, or it was too busy, so the missed ticks"
+          + " were combined into one job.";
 
   private final ScheduleStore store;
   private final PeerCoordination peer;
