@@ -251,6 +251,14 @@ def test_schedule_takes_an_interval(client: Client, every: str | timedelta) -> N
     client.unschedule("sync")
 
 
+def test_invalid_name_of_a_schedule_or_type_is_explained(client: Client, page: Path) -> None:
+    with pytest.raises(ValueError, match="letters, digits, dots, underscores and hyphens"):
+        client.schedule("customer/42", "0 3 * * *", "mirror")
+    for payload in 1, page:
+        with pytest.raises(GrapevineError, match="letters, digits, dots and hyphens"):
+            client.submit("Send_Mail", payload)
+
+
 def test_schedule_explains_a_task_in_the_place_of_cron(client: Client) -> None:
     with pytest.raises(TypeError, match="every=interval, type=task"):
         client.schedule("sync", mirror, every="45m")  # type: ignore[arg-type]

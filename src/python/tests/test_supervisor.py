@@ -123,7 +123,7 @@ def test_malformed_request_does_no_harm(shared: Supervisor) -> None:
 
 
 def test_output_of_a_task_also_reaches_the_worker_with_the_id_of_its_job(shared: Supervisor) -> None:
-    run(shared, "logging.warning('declined'); print('half', end=''); print(' a line', end='')")
+    run(shared, "logging.warning('declined'); print('half', end=''); print('\\ra line', end='')")
     assert "script job-1 | WARNING" in shared.expect("declined")
     assert shared.expect("half a line").endswith("script job-1 | half a line\n")
 
@@ -427,7 +427,7 @@ def test_supervisor_offers_nothing_during_the_import_and_can_end_then(start: Sta
         ("import os; os.abort()", "SIGABRT"),
         ("", "has no tasks"),
         ("from grapevine import task\n@task\ndef add(*a): ...", "Use a list"),
-        ("from grapevine import task\n@task\ndef Add(a): ...", "Rename the task Add"),
+        ("from grapevine import task\n@task\ndef Add(a): ...", "Rename the task 'Add'"),
     ],
 )
 def test_failed_import_ends_the_supervisor(start: Start, source: str, error: str) -> None:

@@ -201,13 +201,13 @@ export class Client {
     const body = encode({ ...(typeof when === 'string' ? { cron: when } : when), zone, job: { type, payload, ...rest } });
     if (typeof body !== 'string') throw new TypeError('The payload of a schedule cannot have files.');
     const headers = { 'Content-Type': 'application/json' };
-    await (await this.request(`schedules/${encodeURIComponent(name)}`, { method: 'PUT', headers, body })).text();
+    await (await this.request(pathOfSchedule(name), { method: 'PUT', headers, body })).text();
   }
 
   /** Deletes a schedule, if it exists. */
   async unschedule(name: string): Promise<void> {
     try {
-      await this.request(`schedules/${encodeURIComponent(name)}`, { method: 'DELETE' });
+      await this.request(pathOfSchedule(name), { method: 'DELETE' });
     } catch (error) {
       if (!(error instanceof GrapevineError && error.problem?.endsWith('not-found'))) throw error;
     }
@@ -418,6 +418,14 @@ function jobText(type: string, payload: string, options: JobOptions): string {
 
 function submission(body: string, key?: string): RequestInit {
   return { method: 'POST', body, headers: { 'Content-Type': 'application/json', 'Idempotency-Key': keyHeader(key) } };
+}
+
+/** Checks the name here, because one with a slash or a semicolon would not reach the peer's own check. */
+function pathOfSchedule(name: string): string {
+  if (!/^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/.test(name)) {
+    throw new TypeError("A schedule's name must consist of 1 to 63 ASCII letters, digits, dots, underscores and hyphens, starting with a letter or digit.");
+  }
+  return `schedules/${name}`;
 }
 
 /** Returns the given idempotency key or a random one. Throws if it cannot be sent as an HTTP header. */

@@ -323,6 +323,7 @@ test('a schedule takes an interval', async () => {
   await client.schedule('often', { every: '45m' }, 'mirror', 1);
   assert.equal((await (await client.request('schedules/often')).json()).every, 'PT45M');
   await client.unschedule('often');
+  await assert.rejects(client.schedule('customer/42', { every: '45m' }, 'mirror'), /letters, digits, dots/);
 });
 
 test('an idempotency key that cannot be sent is named', async () => {
@@ -333,7 +334,7 @@ test('an idempotency key that cannot be sent is named', async () => {
   }
 });
 
-test('the package resolves without support for "exports"', () => {
+test('the package names its entry points also for resolvers that ignore "exports"', () => {
   const { main, types, exports } = JSON.parse(readFileSync(new URL('../package.json', import.meta.url)));
   assert.deepEqual({ types, default: main }, exports);
 });

@@ -185,11 +185,11 @@ class AsyncClient:
         type, options = self._resolve(type, options)
         job = {"type": type, "payload": payload, **as_members(options)}
         body = Body(JSON, [to_json({**as_members({"cron": cron, "zone": zone, "every": every}), "job": job})])
-        await self._send("PUT", f"schedules/{quote(name, safe='')}", body)
+        await self._send("PUT", _path_of_schedule(name), body)
 
     async def unschedule(self, name: str) -> None:
         try:
-            await self._send("DELETE", f"schedules/{quote(name, safe='')}")
+            await self._send("DELETE", _path_of_schedule(name))
         except GrapevineError as error:
             if not error.problem.endswith("not-found"):
                 raise
@@ -715,3 +715,13 @@ def _refusal(response: httpx.Response) -> GrapevineError:
         detail, problem = f"{response.url} returned HTTP {response.status_code}.", ""
     hint = " Set GRAPEVINE_KEY to an API key for this peer." if response.status_code == 401 else ""
     return GrapevineError(detail + hint, response.status_code, problem)
+
+
+def _path_of_schedule(name: str) -> str:
+    """Checks the name here, because one with a slash or a semicolon would not reach the peer's own check."""
+    if not re.fullmatch("[A-Za-z0-9][A-Za-z0-9._-]{0,62}", name):
+        raise ValueError(
+            "A schedule's name must consist of 1 to 63 ASCII letters, digits, dots, underscores and hyphens,"
+            " starting with a letter or digit."
+        )
+    return f"schedules/{name}"

@@ -7,6 +7,7 @@ dropped while too much of it waits.
 import atexit
 import contextlib
 import os
+import select
 import threading
 import time
 from collections import deque
@@ -47,7 +48,9 @@ class Output:
                 data = rest = self._waiting.popleft()
             with contextlib.suppress(OSError):
                 while rest:
-                    rest = rest[os.write(self._descriptor, rest) :]
+                    select.select([], [self._descriptor], [])  # The inherited descriptor may be non-blocking.
+                    with contextlib.suppress(BlockingIOError):
+                        rest = rest[os.write(self._descriptor, rest) :]
             with self._changed:
                 self._size -= len(data)
                 self._changed.notify_all()

@@ -8,6 +8,7 @@ import hashlib
 import json
 import os
 import pickle
+import re
 import signal
 import socket
 import sys
@@ -21,6 +22,7 @@ from grapevine._output import report, stderr
 
 MAX_LOG_LENGTH = 64 * 1024
 MAX_LINE_LENGTH = 16 * 1024
+CONTROL_CHARACTER = re.compile(r"[\x00-\x08\x0a-\x1f\x7f-\x9f]")
 KILL_SECONDS = 5
 MAX_IMPORT_BACKOFF_SECONDS = 60
 IMPORTING = "a new Python process is importing the tasks"
@@ -67,14 +69,18 @@ class Run:
         """Appends to the job's log, and copies each complete line to the worker's output."""
         self.log = (self.log + text)[-MAX_LOG_LENGTH:]
         *lines, self._unfinished_line = (self._unfinished_line + text).split("\n")
-        report(*(f"{self.call.task} {self.call.job} | {line}" for line in lines))
+        self._report(lines)
         if len(self._unfinished_line) > MAX_LINE_LENGTH:
             self.end_line()
 
     def end_line(self) -> None:
         if self._unfinished_line:
-            report(f"{self.call.task} {self.call.job} | {self._unfinished_line}")
+            self._report([self._unfinished_line])
             self._unfinished_line = ""
+
+    def _report(self, lines: list[str]) -> None:
+        # A carriage return or an escape sequence from a payload could forge a line of another job.
+        report(*(f"{self.call.task} {self.call.job} | {CONTROL_CHARACTER.sub(' ', it)}" for it in lines))
 
     def cancel(self) -> None:
         """Interrupts the function, and kills its processes if it is still running five seconds later."""

@@ -187,8 +187,9 @@ def task(
         type = (name or function.__name__).replace("_", "-")
         if not re.fullmatch(r"[a-z][a-z0-9.-]{0,63}(?<![.-])", type):
             raise ValueError(
-                f"Rename the task {function.__name__}, or use @task(name=...): a work type name can have"
-                " up to 64 lower-case letters and digits, with hyphens or dots between them."
+                f"Rename the task {name or function.__name__!r}, or give it another @task(name=...). A name"
+                " can have up to 64 lower-case ASCII letters and digits, with hyphens or dots between them,"
+                " and must start with a letter."
             )
         if inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function):
             raise TypeError(f"The task {function.__name__} is a generator. Return a list or a file instead.")
