@@ -213,7 +213,9 @@ final class SqlScheduleStore implements ScheduleStore {
         .with("next_run_at", tick.next())
         .with("now", tick.now())
         .with("job", tick.job() == null ? null : tick.job().job())
+        .with("has_job", tick.job() != null)
         .with("skips", skips == null ? 0L : skips.count())
+        .with("skipped_at", skips == null ? null : skips.latestAt())
         .with("reason", skips == null ? null : skips.reason())
         .with("is_obstructed", tick.isObstructed());
   }

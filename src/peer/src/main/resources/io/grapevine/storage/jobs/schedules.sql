@@ -30,6 +30,7 @@ ${select} AND origin = 'ANNOTATION'
 ${select} AND paused = 0 AND next_run_at <= :now ORDER BY next_run_at LIMIT 100
 
 -- name: planned_after
+-- With next_run_at + 0, the planner cannot use the index of that column, in which nearly all rows would match.
 ${select} AND paused = 0 AND planned_at > :time AND next_run_at + 0 > :now ORDER BY planned_at LIMIT 100
 
 -- name: count
@@ -60,18 +61,17 @@ WHERE id = (SELECT last_job FROM ${schema}.schedules WHERE name = :name AND clie
 
 -- name: lock_if_unchanged
 -- Finds no row if the schedule has changed since it was read, or if another requester is processing its tick.
--- The addition keeps the planner from an index of times, in which thousands of schedules can have the same value.
+-- With paused + 0, the planner cannot use the partial indexes of times, in which thousands of rows can be equal.
 ${forEach name text, client text, next_run_at bigint, planned_at bigint, last_job bytea}
 SELECT name, client FROM ${schema}.schedules WHERE name = given.name AND client = given.client AND paused + 0 = 0
   AND next_run_at = given.next_run_at AND planned_at = given.planned_at AND last_job IS NOT DISTINCT FROM given.last_job ${skipLocked}
 
 -- name: advance
-UPDATE ${schema}.schedules SET next_run_at = given.next_run_at, planned_at = given.now,
-  last_job = coalesce(given.job, last_job), last_outcome = CASE WHEN given.job IS NULL THEN last_outcome END,
-  skipped = skipped + given.skips, skipped_at = CASE WHEN given.skips > 0 THEN given.now ELSE skipped_at END,
-  skip_reason = coalesce(given.reason, skip_reason), skipped_in_row = (skipped_in_row + 1) * given.is_obstructed
-FROM ${rows name text, client text, next_run_at bigint, now bigint, job bytea, skips bigint, reason text, is_obstructed integer}
-WHERE schedules.name ${equals given.name} AND schedules.client ${equals given.client}
+UPDATE ${schema}.schedules SET next_run_at = :next_run_at, planned_at = :now,
+  last_job = coalesce(:job, last_job), last_outcome = CASE WHEN :has_job = 0 THEN last_outcome END,
+  skipped = skipped + :skips, skipped_at = coalesce(:skipped_at, skipped_at), skip_reason = coalesce(:reason, skip_reason),
+  skipped_in_row = CASE WHEN :is_obstructed = 1 THEN skipped_in_row + 1 ELSE 0 END
+WHERE name = :name AND client = :client
 
 -- name: record_job
 -- Updates no row if the schedule has submitted another job since it was read.

@@ -191,14 +191,16 @@ class QueryPlansTest {
     String small =
         "given|json_each|CONSTANT|next|head|upward|afresh|below|uncounted|timed|ended|cancelled|found|queues|file_accounts|changed_jobs|changed_files|jobs"
             + " USING INDEX jobs_cancelled_parents|schedules USING (COVERING )?INDEX"
-            + " schedules_(annotated|stuck|by_time)";
+            + " schedules_annotated";
     Pattern scan = Pattern.compile("^SCAN (?!(" + small + ")\\b)|AUTOMATIC");
     try (Database database = Database.open(DatabaseConfig.of(Database.MEMORY))) {
       assertThat(names(file))
           // Only PostgreSQL runs these two.
           .filteredOn(name -> !name.matches("protect|require"))
-          // The first is only a part of other statements, and the second runs for a new schedule.
-          .filteredOn(name -> !(file.equals("schedules.sql") && name.matches("select|count")))
+          // The first is only a part of others, the second runs for a new schedule, and the third
+          // has a test of its own.
+          .filteredOn(
+              name -> !(file.equals("schedules.sql") && name.matches("select|count|outlook")))
           .allSatisfy(
               name ->
                   assertThat(plan(database, all.get(name).text()))
@@ -207,6 +209,19 @@ class QueryPlansTest {
                           file.equals("/io/grapevine/storage/files/files.sql")
                               ? scan.asPredicate().or(SORT.asPredicate())
                               : scan.asPredicate()));
+    }
+  }
+
+  @Test
+  void outlookReadsOnlyTheFirstScheduleAndTheStuckOnes() {
+    String outlook = TestSql.statements("schedules.sql", Dialect.SQLITE).get("outlook").text();
+    try (Database database = Database.open(DatabaseConfig.of(Database.MEMORY))) {
+      assertThat(outlook).contains("ORDER BY next_run_at LIMIT 1");
+      assertThat(plan(database, outlook))
+          .filteredOn(step -> step.contains("schedules") || SORT.matcher(step).find())
+          .satisfiesExactly(
+              first -> assertThat(first).contains("INDEX schedules_by_time"),
+              stuck -> assertThat(stuck).contains("INDEX schedules_stuck"));
     }
   }
 
