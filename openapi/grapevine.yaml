@@ -3571,6 +3571,7 @@ components:
           description: >-
             Whether the schedule is paused. If omitted, the current state is kept. Unless paused is the only field, job
             and either cron or every are required.
+      dependentRequired: {cron: [job], every: [job]}
 
     Queue:
       type: object

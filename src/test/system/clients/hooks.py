@@ -24,6 +24,7 @@ BEYOND_SCHEMAS = re.compile(
             r"must specify each label only once",
             r"must be left out if the job has runAt",
             r"since the schedule decides when the job runs",
+            r"must be left out if the schedule has every",
             r"needs a concurrencyKey",
             r"because a duplicate would lose",
             r"Send either a worker's work types",
@@ -31,6 +32,7 @@ BEYOND_SCHEMAS = re.compile(
             r"or another filter is required",
             # A pattern sets no bound on a duration or a time, and says nothing of the JSON in a parameter.
             r"must be at most ten years ahead",
+            r"must be from one second to ten years",
             r"is required: the first delay",
             r"must be a duration from 0.1 seconds to 366 days",
             r'"parameter":"(backoff|requirements)',

@@ -83,6 +83,8 @@ class HttpPropertiesTest {
     "GRAPEVINE_HTTP_ENDPOINTS_A_HEADERS_X_API_KEY,******",
     "grapevine.http.endpoints.a.concurrency,secret",
     "grapevine.inference.key,******",
+    "GRAPEVINE_STORAGE_URL,******",
+    "grapevine.storage.password,******",
     "GRAPEVINE_INFERENCE_KEY,******"
   })
   void actuatorHidesKeys(String key, String shown) {

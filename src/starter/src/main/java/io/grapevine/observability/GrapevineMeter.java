@@ -65,7 +65,8 @@ public enum GrapevineMeter {
   SCHEDULE_TURNS_SKIPPED(COUNTER, "Schedule ticks that were skipped without creating a job"),
   SCHEDULES_STUCK(
       GAUGE,
-      "Schedules in the store that skipped their last two ticks, except for a running job",
+      "Schedules in the store that skipped their last two ticks, unless their previous job was"
+          + " running",
       "store"),
   JOBS_RESUMED(
       COUNTER,

@@ -54,8 +54,9 @@ final class DirectInsertion extends JobTransactions {
     } catch (BadSqlGrammarException missing) {
       throw new IllegalStateException(
           "This transaction's database does not have Grapevine's tables, or denies access to them."
-              + " If you use one database per tenant, specify the database for all jobs with"
-              + " grapevine.storage.url or a @GrapevineDataSource, and submit after the commit.",
+              + " Grant its user access to Grapevine's schema. If you use one database per tenant,"
+              + " specify the database for all jobs with grapevine.storage.url or a"
+              + " @GrapevineDataSource, and submit after the commit.",
           missing);
     }
     return Job.submitted(entry);

@@ -28,7 +28,8 @@ class HandlerConfiguration {
 
   /** Matches the names of secret settings, in both property and environment variable form. */
   private static final Pattern SECRET =
-      Pattern.compile("grapevine[._](http[._]endpoints.+headers|[a-z-]+[._](key|invitation)$)");
+      Pattern.compile(
+          "grapevine[._](http[._]endpoints.+headers|[a-z-]+[._](key|invitation)$|storage[._](url|password)$)");
 
   @Bean
   Payloads grapevinePayloads(BeanFactory beans, PeerProperties peer) {

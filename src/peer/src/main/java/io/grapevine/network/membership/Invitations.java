@@ -72,7 +72,7 @@ final class Invitations {
         .orElseThrow(
             () ->
                 new MembershipException(
-                    "The pool %s already exists. To see its invitation again, run grapevine invite with the pool's current rights on the machine that created it. To change its rights, use grapevine allow."
+                    "The pool %s already exists. To see its invitation again, repeat the invitation with the pool's current rights on the machine that created it. To change its rights, use PUT /api/v1/network/members/ID/types or grapevine allow."
                         .formatted(rights.pool())));
   }
 

@@ -131,7 +131,8 @@ final class Postgres {
       throw new StoreException(
           "grapevine.storage.url is not a valid PostgreSQL URL, such as"
               + " jdbc:postgresql://host:5432/grapevine or postgres://user:password@host/grapevine."
-              + " Percent-encode the characters %, /, ? and @ in a password or a parameter.");
+              + " Percent-encode special characters, such as %, / and @, in a password or a"
+              + " parameter.");
     }
     return source;
   }

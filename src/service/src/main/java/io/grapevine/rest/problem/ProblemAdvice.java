@@ -68,7 +68,7 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
           Digest.class,
           "must be a SHA-256 in 64 lower-case hexadecimal digits",
           WorkType.class,
-          "must be the name of a work type, such as echo",
+          "must be the name of a work type, which consists of " + WorkType.NAME_RULE,
           Instant.class,
           "must be an RFC 3339 time, such as 2026-01-31T12:00:00Z");
 
