@@ -33,6 +33,7 @@ BEYOND_SCHEMAS = re.compile(
             # A pattern sets no bound on a duration or a time, and says nothing of the JSON in a parameter.
             r"must be at most ten years ahead",
             r"must be from one second to ten years",
+            r"at most 365 days",
             r"is required: the first delay",
             r"must be a duration from 0.1 seconds to 366 days",
             r'"parameter":"(backoff|requirements)',
