@@ -123,6 +123,12 @@ final class Postgres {
         if (property != PGProperty.PASSWORD && value.contains("password=")) {
           throw new IllegalArgumentException();
         }
+        if (isIneffectiveTlsParameter(pair[0], value)) {
+          throw new StoreException(
+              "grapevine.storage.url has a TLS parameter that the JDBC driver does not support."
+                  + " Write sslmode=require, or sslmode=verify-full to check the server's"
+                  + " certificate.");
+        }
         if (property != null) {
           source.setProperty(property, value);
         }
@@ -135,6 +141,15 @@ final class Postgres {
               + " parameter.");
     }
     return source;
+  }
+
+  /** Other drivers have their own spellings, which this one would ignore or fail on forever. */
+  private static boolean isIneffectiveTlsParameter(String name, String value) {
+    return switch (name) {
+      case "ssl" -> !value.matches("(?i)|true|false");
+      case "sslmode" -> !value.matches("(?i)disable|allow|prefer|require|verify-(ca|full)");
+      default -> name.startsWith("ssl") && PGProperty.forName(name) == null;
+    };
   }
 
   /** Returns the validated name of the store's schema. */

@@ -1,11 +1,13 @@
 package io.grapevine.storage.sql;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** The URIs that hosting providers give in place of a JDBC URL. */
@@ -29,6 +31,13 @@ class PostgresUrlTest {
     assertThat(source.getUser()).isEqualTo(user);
     assertThat(source.getPassword()).isEqualTo(password);
     assertThat(Postgres.name(source)).isEqualTo(address);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ssl=require", "sslMode=verify-full", "sslmode=no-verify"})
+  void tlsParameterThatWouldHaveNoEffectIsRefused(String parameter) {
+    assertThatThrownBy(() -> Postgres.source(DatabaseConfig.of("postgres://db/jobs?" + parameter)))
+        .hasMessageContaining("sslmode=verify-full");
   }
 
   @Test
