@@ -254,3 +254,19 @@ def test_stalled_reader_of_the_output_stops_no_job(tmp_path: Path) -> None:
         finally:
             worker.reading.set()
         worker.expect("lines were dropped")
+
+
+def test_worker_stops_although_the_reader_of_its_output_stalls(tmp_path: Path) -> None:
+    (tmp_path / "tasks.py").write_text(LOUD)
+    settings = "--server.port=0", "--grapevine.access.open=true", *ON_LOOPBACK
+    with grapevine(tmp_path, "work", "tasks.py", *settings) as worker:
+        address = re.search(r"http://[^/ ]+", worker.expect("without a key"))
+        assert address
+        worker.reading.clear()
+        try:
+            with Client(address[0]) as client:
+                client.submit("loud", False).result(PATIENCE / 4)
+            worker.process.terminate()
+            worker.process.wait(PATIENCE / 2)
+        finally:
+            worker.reading.set()

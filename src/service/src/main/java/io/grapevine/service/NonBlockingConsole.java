@@ -21,7 +21,12 @@ final class NonBlockingConsole {
     Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
     Appender<ILoggingEvent> console = root.getAppender("CONSOLE");
     if (console != null) {
-      AsyncAppender queue = new AsyncAppender();
+      AsyncAppender queue =
+          new AsyncAppender() {
+            /** A warning about unwritten lines would go to the same output, and block the exit. */
+            @Override
+            public void addWarn(String message) {}
+          };
       queue.setContext(root.getLoggerContext());
       queue.setQueueSize(MAX_WAITING_LINES);
       queue.setNeverBlock(true);
