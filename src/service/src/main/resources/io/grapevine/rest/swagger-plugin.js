@@ -42,7 +42,7 @@ window.workTypesPlugin = system => {
 
   /** Copies a schema without the members that are optional and have no default. */
   const essential = ({ properties, items, anyOf, additionalProperties, ...rest }) => {
-    const kept = Object.entries(properties ?? {}).filter(([name, member]) => rest.required?.includes(name) || 'default' in member);
+    const kept = Object.entries(properties ?? {}).filter(([name, member]) => rest.required?.includes(name) || member.default !== undefined);
     return {
       ...rest,
       ...(properties && { properties: Object.fromEntries(kept.map(([name, member]) => [name, essential(member)])) }),
