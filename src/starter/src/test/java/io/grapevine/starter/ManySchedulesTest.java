@@ -67,6 +67,11 @@ class ManySchedulesTest {
     }
   }
 
+  static class Reports {
+    @JobHandler(value = "report", every = "1d")
+    void report() {}
+  }
+
   @AfterEach
   void stop() {
     applications.close();
@@ -78,7 +83,7 @@ class ManySchedulesTest {
   void schedulesCostNothingWhileIdleAndEachFireOnceWhenDueTogether(boolean isShared)
       throws Exception {
     String url = isShared ? TestPostgres.freshUrl() : "jdbc:sqlite:" + data.resolve("store.db");
-    var application = start("a", url);
+    var application = start("a", url, Billing.class);
     JobClient jobs = application.getBean(JobClient.class);
     Database database = application.getBean(Peer.class).backend().database();
     Instant began = Instant.now();
@@ -92,7 +97,8 @@ class ManySchedulesTest {
     assertIdle();
 
     if (isShared) {
-      var _ = start("b", url);
+      // A scheduled method that is new in a release is not refused.
+      var _ = start("b", url, Billing.class, Reports.class);
     }
     String makeDue =
         "UPDATE ${schema}.schedules SET next_run_at = :now WHERE name LIKE 'customer-%'";
@@ -134,9 +140,8 @@ class ManySchedulesTest {
         .sum();
   }
 
-  private ConfigurableApplicationContext start(String folder, String url) {
+  private ConfigurableApplicationContext start(String folder, String url, Class<?>... beans) {
     return applications.start(
-        TestApplications.instance(data.resolve(folder), "", "grapevine.storage.url=" + url),
-        Billing.class);
+        TestApplications.instance(data.resolve(folder), "", "grapevine.storage.url=" + url), beans);
   }
 }

@@ -60,11 +60,6 @@ public final class Schedules implements ScheduleService, AutoCloseable {
 
   private static final Duration MIN_SLEEP = Duration.ofMillis(10);
 
-  /**
-   * If the clock goes back by more than this, it is assumed to have been wrong, as in Vixie cron.
-   */
-  private static final Duration CORRECTION = Duration.ofHours(3);
-
   /** Interval for reporting a corrupt schedule, whose recurrence cannot be read. */
   private static final Duration DAMAGED_INTERVAL = Duration.ofMinutes(1);
 
@@ -113,7 +108,8 @@ public final class Schedules implements ScheduleService, AutoCloseable {
     Schedule.Id id = new Schedule.Id(name, job.client());
     Admission admission = peer.admission();
     boolean isNew = store.find(id).isEmpty();
-    Optional<Submission> refusal = refusal(job, isNew);
+    // An application must be able to start, so its annotated methods are exempt from the quota.
+    Optional<Submission> refusal = refusal(job, isNew && origin != Schedule.Origin.ANNOTATION);
     if (refusal.isPresent()) {
       return new Refused(refusal.get());
     }
@@ -184,9 +180,9 @@ public final class Schedules implements ScheduleService, AutoCloseable {
     return refusal(job, store.find(new Schedule.Id(name, job.client())).isEmpty());
   }
 
-  private Optional<Submission> refusal(JobRequest job, boolean isNew) {
+  private Optional<Submission> refusal(JobRequest job, boolean needsQuota) {
     return invalidOption(job)
-        .or(() -> isNew ? quota(job.client()) : Optional.empty())
+        .or(() -> needsQuota ? quota(job.client()) : Optional.empty())
         .or(() -> peer.admission().refusalOfScheduled(job));
   }
 
@@ -247,7 +243,7 @@ public final class Schedules implements ScheduleService, AutoCloseable {
     // query, but before the flag is set, could still fire.
     boolean firesAll = firesAnnotated;
     List<Tick> due =
-        store.due(now, now.plus(CORRECTION)).stream()
+        store.due(now, now.plus(Schedule.CLOCK_CORRECTION)).stream()
             .filter(it -> firesAll || it.origin() != Schedule.Origin.ANNOTATION)
             .map(schedule -> tickOf(schedule, now))
             .toList();

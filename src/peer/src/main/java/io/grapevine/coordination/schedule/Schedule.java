@@ -3,6 +3,7 @@ package io.grapevine.coordination.schedule;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -69,6 +70,11 @@ public record Schedule(
    * The job label that holds the name of the schedule that created the job. Clients cannot set it.
    */
   public static final String LABEL = "schedule";
+
+  /**
+   * If the clock goes back by more than this, it is assumed to have been wrong, as in Vixie cron.
+   */
+  public static final Duration CLOCK_CORRECTION = Duration.ofHours(3);
 
   /** What a name consists of, for error messages. */
   public static final String NAME_RULE =

@@ -59,7 +59,9 @@ final class SqlScheduleStore implements ScheduleStore {
     JobSpec job = template.spec();
     Optional<Schedule> stored = find(id);
     Optional<Schedule.Definition> old = stored.map(Schedule::definition);
-    boolean keepsTick = old.filter(it -> it.recurrence().equals(recurrence)).isPresent();
+    boolean keepsTick =
+        old.filter(it -> it.recurrence().equals(recurrence)).isPresent()
+            && !stored.orElseThrow().plannedAt().isAfter(now.plus(Schedule.CLOCK_CORRECTION));
     Instant next = recurrence.next(now, keepsTick ? stored.orElseThrow().nextRunAt() : now);
     write(
         batch -> {

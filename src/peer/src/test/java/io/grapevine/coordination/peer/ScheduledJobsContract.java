@@ -692,6 +692,15 @@ abstract class ScheduledJobsContract {
   }
 
   @Test
+  void scheduleThatIsDeclaredAgainAfterTheClockWasAheadResumes() {
+    clock.jump(YEAR);
+    putHourlySchedule();
+    clock.jump(YEAR.negated());
+    putHourlySchedule();
+    assertThat(tickAfter(HOUR)).hasSize(1);
+  }
+
+  @Test
   void scheduleThatWasChangedWhileTheClockWasAheadGoesOn() {
     putSchedule("0 0 1 1 *");
     clock.jump(YEAR);
