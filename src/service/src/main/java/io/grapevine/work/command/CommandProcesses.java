@@ -3,12 +3,15 @@ package io.grapevine.work.command;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.io.File;
+import java.io.Closeable;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InputStreamReader;
 import java.io.OutputStream;
 import java.io.Reader;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,18 +42,20 @@ final class CommandProcesses {
       Files.exists(PROC.resolve("self/stat"))
           && Stream.of("setsid", "setpriv", "cat").allMatch(CommandHandler::isProgram);
 
+  private static final Optional<Libc> LIBC = HAS_SESSIONS ? Libc.link() : Optional.empty();
+
   private final Process first;
   private final Reader log;
 
-  /** The process that passes the log on, if any. */
-  private final Optional<Process> relay;
+  /** Ends a pending read of the log. */
+  private final Closeable logSource;
 
   private record Member(long pid, String name) {}
 
-  private CommandProcesses(Process first, Reader log, Optional<Process> relay) {
+  private CommandProcesses(Process first, Reader log, Closeable logSource) {
     this.first = first;
     this.log = log;
-    this.relay = relay;
+    this.logSource = logSource;
   }
 
   /**
@@ -58,22 +63,50 @@ final class CommandProcesses {
    * its stderr.
    */
   static CommandProcesses start(ProcessBuilder command) throws IOException {
-    boolean isMerged = command.redirectErrorStream();
     if (!HAS_SESSIONS) {
       Process first = command.start();
-      Reader log = isMerged ? first.inputReader(UTF_8) : first.errorReader(UTF_8);
-      return new CommandProcesses(first, log, Optional.empty());
+      Reader log =
+          command.redirectErrorStream() ? first.inputReader(UTF_8) : first.errorReader(UTF_8);
+      return new CommandProcesses(first, log, () -> {});
     }
     // The JDK closes the pipes of a process when it exits, so a background process would die of
-    // SIGPIPE when it logs. The pipe into cat stays open until its last writer has closed it.
+    // SIGPIPE when it logs. Any other pipe stays open until its last writer has closed it.
+    return LIBC.isPresent() ? startWithOwnPipe(command, LIBC.get()) : startWithRelay(command);
+  }
+
+  private static CommandProcesses startWithOwnPipe(ProcessBuilder command, Libc libc)
+      throws IOException {
+    Libc.Pipe pipe = libc.pipe();
+    try {
+      FileChannel source = FileChannel.open(PROC.resolve("self/fd/" + pipe.readEnd()));
+      try {
+        Process first = startInSession(command, PROC.resolve("self/fd/" + pipe.writeEnd()));
+        return new CommandProcesses(
+            first, new InputStreamReader(Channels.newInputStream(source), UTF_8), source);
+      } catch (IOException failed) {
+        source.close();
+        throw failed;
+      }
+    } finally {
+      libc.close(pipe);
+    }
+  }
+
+  /** Uses the pipe into {@code cat}, which costs a second process. */
+  private static CommandProcesses startWithRelay(ProcessBuilder command) throws IOException {
     Process relay = new ProcessBuilder(inNewSession(List.of("cat"))).start();
     try (OutputStream _ = relay.getOutputStream()) {
-      File pipe = PROC.resolve(relay.pid() + "/fd/0").toFile();
-      command.command(inNewSession(command.command()));
-      Process first =
-          (isMerged ? command.redirectOutput(pipe) : command.redirectError(pipe)).start();
-      return new CommandProcesses(first, relay.inputReader(UTF_8), Optional.of(relay));
+      Process first = startInSession(command, PROC.resolve(relay.pid() + "/fd/0"));
+      return new CommandProcesses(
+          first, relay.inputReader(UTF_8), () -> relay.toHandle().destroyForcibly());
     }
+  }
+
+  private static Process startInSession(ProcessBuilder command, Path log) throws IOException {
+    command.command(inNewSession(command.command()));
+    return command.redirectErrorStream()
+        ? command.redirectOutput(log.toFile()).start()
+        : command.redirectError(log.toFile()).start();
   }
 
   /** Ctrl+C then reaches only the peer, and the program is killed if the peer dies. */
@@ -108,8 +141,8 @@ final class CommandProcesses {
   }
 
   /** Closes the log, which a daemon might otherwise keep open forever. */
-  void closeLog() {
-    relay.ifPresent(process -> process.toHandle().destroyForcibly());
+  void closeLog() throws IOException {
+    logSource.close();
   }
 
   /** Sends SIGTERM to all processes, and SIGKILL once the first has exited or its time is up. */
@@ -137,7 +170,11 @@ final class CommandProcesses {
       // Check each process while listing, so that one which forks and exits cannot hide its child.
       try (DirectoryStream<Path> processes = Files.newDirectoryStream(PROC, "[0-9]*")) {
         for (Path process : processes) {
-          member(Long.parseLong(process.toFile().getName())).ifPresent(members::add);
+          int pid = Integer.parseInt(process.toFile().getName());
+          // One system call rules out most processes, and costs far less than reading their status.
+          if (LIBC.isEmpty() || !LIBC.get().isInOtherSession(pid, first.pid())) {
+            member(pid).ifPresent(members::add);
+          }
         }
       }
     }
