@@ -1,12 +1,11 @@
 package io.grapevine.cli;
 
 import io.grapevine.cli.common.PeerClient;
+import io.grapevine.cli.common.Request;
 import io.grapevine.cli.common.Terminal;
 import io.grapevine.libp2p.peer.PeerId;
 import java.io.IOException;
-import java.net.http.HttpRequest;
 import java.util.List;
-import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +24,7 @@ record Members(List<JsonNode> items) {
   /**
    * Builds a request that grants a machine the given work types, or full rights if there are none.
    */
-  static UnaryOperator<HttpRequest.Builder> withRights(
+  static Request withRights(
       String method, List<String> types, @Nullable String pool, boolean children) {
     ObjectNode body =
         JsonNodeFactory.instance
@@ -35,10 +34,7 @@ record Members(List<JsonNode> items) {
             .put("children", children ? true : null)
             .removeNulls();
     types.forEach(body.putArray("types")::add);
-    return request ->
-        request
-            .header("Content-Type", "application/json")
-            .method(method, HttpRequest.BodyPublishers.ofString(body.toString()));
+    return Request.json(method, body.toString());
   }
 
   /**

@@ -3,11 +3,10 @@ package io.grapevine.cli;
 import static io.grapevine.cli.common.JobJson.text;
 
 import io.grapevine.cli.common.PeerClient;
+import io.grapevine.cli.common.Request;
 import io.grapevine.cli.common.Terminal;
-import io.grapevine.job.Content;
 import io.grapevine.job.WorkType;
 import java.io.IOException;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -42,12 +41,7 @@ final class QueuesCommand extends ListCommand {
 
   private void setPaused(WorkType type, boolean isPaused) throws IOException {
     JsonNode queue =
-        peer.call(
-            "/queues/" + type,
-            request ->
-                request
-                    .header("Content-Type", Content.JSON)
-                    .PUT(BodyPublishers.ofString("{\"paused\":" + isPaused + "}")));
+        peer.call("/queues/" + type, Request.json("PUT", "{\"paused\":" + isPaused + "}"));
     terminal.print(
         "The queue %s is %s. Waiting jobs: %s."
             .formatted(type, isPaused ? "paused" : "running", text(queue, "waiting")));

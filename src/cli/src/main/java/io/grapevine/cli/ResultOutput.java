@@ -6,6 +6,7 @@ import io.grapevine.cli.common.Download;
 import io.grapevine.cli.common.JobJson;
 import io.grapevine.cli.common.PeerClient;
 import io.grapevine.cli.common.ProgressBar;
+import io.grapevine.cli.common.Request;
 import io.grapevine.cli.common.Terminal;
 import io.grapevine.job.Content;
 import io.grapevine.job.FileEntry;
@@ -74,7 +75,7 @@ final class ResultOutput {
     } else {
       // Fetch the full file list, because the job's JSON includes only the first hundred files.
       JsonNode listing =
-          peer.call(path + "/result", it -> it.setHeader("Accept", PeerClient.LISTED_FILES));
+          peer.call(path + "/result", Request.GET.with("Accept", PeerClient.LISTED_FILES));
       for (List<JsonNode> group : JobJson.groupsOf(listing.path("files"))) {
         Path place = folderFor(group, folder);
         for (JsonNode file : group) {

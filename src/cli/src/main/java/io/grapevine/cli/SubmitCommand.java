@@ -3,6 +3,7 @@ package io.grapevine.cli;
 import io.grapevine.cli.common.PeerClient;
 import io.grapevine.cli.common.PeerCommand;
 import io.grapevine.cli.common.ProgressBar;
+import io.grapevine.cli.common.Request;
 import io.grapevine.cli.common.Terminal;
 import io.grapevine.cli.common.Upload;
 import io.grapevine.job.JobId;
@@ -100,7 +101,7 @@ final class SubmitCommand extends PeerCommand {
   private void awaitEnd(JobId id) throws IOException {
     String shown = "";
     while (true) {
-      JsonNode job = peer.call("/jobs/" + id, request -> request.header("Prefer", "wait=1"));
+      JsonNode job = peer.call("/jobs/" + id, Request.GET.with("Prefer", "wait=1"));
       if (job.hasNonNull("finishedAt")) {
         return;
       }

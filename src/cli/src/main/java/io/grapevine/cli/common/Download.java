@@ -9,8 +9,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,8 +17,6 @@ import org.jspecify.annotations.Nullable;
  * needed, because results and files are immutable.
  */
 public final class Download extends InputStream {
-  private static final int MAX_SILENCE_SECONDS = 60;
-
   private final PeerClient peer;
   private final String path;
   private final String accept;
@@ -67,7 +63,7 @@ public final class Download extends InputStream {
         if (body == null) {
           body = peer.open(path, accept, position);
         }
-        int count = readInTime(body, buffer, offset, length);
+        int count = body.read(buffer, offset, length);
         position += Math.max(0, count);
         backoff.reset();
         return count;
@@ -82,36 +78,15 @@ public final class Download extends InputStream {
     }
   }
 
-  /**
-   * Reads with a timeout. The JDK's HTTP client has no read timeout, so a timer closes the stream
-   * to abort the read.
-   */
-  private static int readInTime(InputStream in, byte[] buffer, int offset, int length)
-      throws IOException {
-    var read =
-        new CompletableFuture<Boolean>()
-            .completeOnTimeout(false, MAX_SILENCE_SECONDS, TimeUnit.SECONDS);
-    var _ = read.thenAccept(isInTime -> discard(isInTime ? null : in));
-    try {
-      return in.read(buffer, offset, length);
-    } finally {
-      read.complete(true);
-    }
-  }
-
   @Override
   public void close() {
-    discard(body);
-    body = null;
-  }
-
-  private static void discard(@Nullable InputStream in) {
     try {
-      if (in != null) {
-        in.close();
+      if (body != null) {
+        body.close();
       }
     } catch (IOException _) {
       // The connection is being discarded anyway.
     }
+    body = null;
   }
 }

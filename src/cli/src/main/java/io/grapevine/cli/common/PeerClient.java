@@ -1,28 +1,22 @@
 package io.grapevine.cli.common;
 
+import io.grapevine.cli.common.HttpTransport.ResponseReader;
 import io.grapevine.coordination.machine.AddressFile;
 import io.grapevine.job.JobId;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
+import java.net.URISyntaxException;
 import java.net.URLEncoder;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
-import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
@@ -47,18 +41,20 @@ public final class PeerClient {
 
   private static final String URL = "GRAPEVINE_URL";
   private static final String KEY = "GRAPEVINE_KEY";
-  private static final int TIMEOUT_SECONDS = 60;
+  private static final String NOT_A_URL = URL + " is not a URL. Write it as http://nas:8080";
+  private static final int MAX_PORT = 65_535;
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final int MAX_RESPONSE_BYTES = 64 << 20;
 
-  private static final int MIN_BYTES_PER_SECOND = 10_000;
-
   private final Terminal terminal;
-  private @Nullable HttpClient http;
+  private @Nullable HttpTransport http;
 
   /**
    * A peer's URL and credential, resolved together so that a key is never sent to the wrong peer.
    */
   private record Target(String url, Optional<String> credential) {}
+
+  private record Response(int status, byte[] body) {}
 
   public PeerClient(Terminal terminal) {
     this.terminal = terminal;
@@ -73,7 +69,7 @@ public final class PeerClient {
     Optional<String> url = terminal.variable(URL);
     if (url.isPresent()) {
       if (!url.get().matches("https?://[\\w.:\\[\\]-]+(/[\\w./-]*)?")) {
-        throw new IOException(URL + " is not a URL. Write it as http://nas:8080");
+        throw new IOException(NOT_A_URL);
       }
       return new Target(url.get().replaceFirst("/+$", ""), terminal.variable(KEY));
     }
@@ -100,7 +96,7 @@ public final class PeerClient {
    * @throws IOException if the peer does not respond or rejects the request
    */
   public JsonNode call(String method, String path) throws IOException {
-    return call(path, request -> request.method(method, BodyPublishers.noBody()));
+    return call(path, Request.of(method));
   }
 
   /**
@@ -154,41 +150,52 @@ public final class PeerClient {
 
   /** Opens a streaming response, with no limit on its size or duration. */
   public InputStream open(String path) throws IOException {
-    return open(path, ANY_RESULT, 0);
+    return open(path, Request.GET, Duration.ZERO, 0);
   }
 
   /**
-   * Like {@link #open(String)}, but with the given {@code Accept} header and starting byte offset.
+   * Opens a download with the given {@code Accept} header at a byte offset. A read fails if the
+   * peer is silent for a minute.
    */
   InputStream open(String path, String accept, long from) throws IOException {
-    Target target = target();
-    HttpRequest.Builder request = request(target, path).setHeader("Accept", accept);
-    if (from > 0) {
-      request.header("Range", "bytes=" + from + "-");
-    }
-    HttpResponse<InputStream> response =
-        send(target, request.build(), BodyHandlers.ofInputStream());
-    if (response.statusCode() >= 300) {
-      try (InputStream problem = response.body()) {
-        throw refusal(target, response.statusCode(), parse(problem.readNBytes(MAX_RESPONSE_BYTES)));
-      }
-    }
-    // If a proxy ignored the range and sent the whole body, skip to the requested offset.
-    response.body().skipNBytes(response.statusCode() == 206 ? 0 : from);
-    return response.body();
+    Request request = Request.GET.with("Accept", accept);
+    return open(
+        path, from > 0 ? request.with("Range", "bytes=" + from + "-") : request, TIMEOUT, from);
   }
 
-  /** Sends a request whose method, headers and body are set by {@code details}. */
-  public JsonNode call(String path, UnaryOperator<HttpRequest.Builder> details) throws IOException {
+  private InputStream open(String path, Request request, Duration maxSilence, long from)
+      throws IOException {
     Target target = target();
-    HttpResponse<byte[]> response =
+    return send(
+        target,
+        path,
+        request,
+        maxSilence,
+        (status, body) -> {
+          if (status >= 300) {
+            throw refusal(target, status, parse(readAll(body)));
+          }
+          // If a proxy ignored the range and sent the whole body, skip to the requested offset.
+          body.skipNBytes(status == 206 ? 0 : from);
+          return body;
+        });
+  }
+
+  /**
+   * Sends a request, and returns the JSON of the response as {@link #call(String, String)} does.
+   */
+  public JsonNode call(String path, Request request) throws IOException {
+    Target target = target();
+    Response response =
         send(
             target,
-            details.apply(request(target, path)).build(),
-            BodyHandlers.limiting(BodyHandlers.ofByteArray(), MAX_RESPONSE_BYTES));
+            path,
+            request,
+            Duration.ZERO,
+            (status, body) -> new Response(status, readAll(body)));
     JsonNode body = parse(response.body());
-    if (response.statusCode() >= 300) {
-      throw refusal(target, response.statusCode(), body);
+    if (response.status() >= 300) {
+      throw refusal(target, response.status(), body);
     }
     if (body.isMissingNode() && response.body().length > 0) {
       throw new IOException(
@@ -197,66 +204,65 @@ public final class PeerClient {
     return body;
   }
 
-  private static HttpRequest.Builder request(Target target, String path) throws IOException {
-    try {
-      HttpRequest.Builder request =
-          HttpRequest.newBuilder(URI.create(target.url() + "/api/v1" + path))
-              .header("Accept", ANY_RESULT);
-      target
-          .credential()
-          .ifPresent(key -> request.header("Authorization", "Bearer " + key.strip()));
-      return request;
-    } catch (IllegalArgumentException malformed) {
-      // Replace the JDK's message, which would reveal the key.
-      throw new IOException("%s or %s is malformed. Check both.".formatted(URL, KEY), malformed);
+  private static byte[] readAll(InputStream body) throws IOException {
+    try (body) {
+      return body.readNBytes(MAX_RESPONSE_BYTES);
     }
   }
 
-  private <T> HttpResponse<T> send(
-      Target target, HttpRequest request, HttpResponse.BodyHandler<T> body) throws IOException {
-    long uploadSeconds =
-        request.bodyPublisher().map(HttpRequest.BodyPublisher::contentLength).orElse(0L)
-            / MIN_BYTES_PER_SECOND;
-    var response = http().sendAsync(request, body);
+  private <T> T send(
+      Target target, String path, Request request, Duration maxSilence, ResponseReader<T> reader)
+      throws IOException {
+    URI uri = uri(target, path);
+    Request complete = withHeaders(request, target);
     try {
-      // Apply the timeout here, because HttpRequest's own timeout covers only the response headers,
-      // not the body.
-      return response.get(TIMEOUT_SECONDS + uploadSeconds, TimeUnit.SECONDS);
-    } catch (ExecutionException | TimeoutException failed) {
-      response.cancel(true);
-      for (Throwable cause = failed; cause != null; cause = cause.getCause()) {
-        if (cause instanceof FileSystemException ofUpload) {
-          throw ofUpload;
-        }
-      }
+      return http().send(uri, complete, maxSilence, reader);
+    } catch (FileSystemException | CallException explained) {
+      throw explained;
+    } catch (IOException failed) {
       throw new CallException(
           "The peer at %s is not responding (%s). Check its address and its log."
-              .formatted(target.url(), Objects.requireNonNullElse(failed.getCause(), failed)),
+              .formatted(target.url(), Objects.requireNonNullElse(failed.getMessage(), failed)),
           failed);
-    } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-      throw new IOException("The call was interrupted.", interrupted);
     }
   }
 
-  private synchronized HttpClient http() {
+  private static URI uri(Target target, String path) throws IOException {
+    try {
+      URI uri = new URI(target.url() + "/api/v1" + path).parseServerAuthority();
+      if (uri.getPort() <= MAX_PORT) {
+        return uri;
+      }
+    } catch (URISyntaxException _) {
+      // This is reported below.
+    }
+    throw new IOException(NOT_A_URL);
+  }
+
+  private static Request withHeaders(Request request, Target target) throws IOException {
+    Request accepting =
+        request.with("Accept", request.headers().getOrDefault("Accept", ANY_RESULT));
+    if (target.credential().isEmpty()) {
+      return accepting;
+    }
+    String key = target.credential().get().strip();
+    if (!key.matches("\\p{Print}*")) {
+      throw new IOException(KEY + " has a character that no key has. Copy the key again.");
+    }
+    return accepting.with("Authorization", "Bearer " + key);
+  }
+
+  private synchronized HttpTransport http() {
     if (http == null) {
-      // The builder has no option for the buffer size, and the 16 KiB default slows large
-      // transfers.
-      System.setProperty("jdk.httpclient.bufsize", Integer.toString(BUFFER_BYTES));
-      http =
-          HttpClient.newBuilder()
-              .version(HttpClient.Version.HTTP_1_1)
-              .proxy(HttpClient.Builder.NO_PROXY)
-              .build();
+      http = new HttpTransport(TIMEOUT);
     }
     return http;
   }
 
-  /** Stops the HTTP client's threads, which would otherwise delay JVM exit. */
+  /** Closes the connections. A later call opens a new one. */
   public synchronized void close() {
     if (http != null) {
-      http.shutdownNow();
+      http.close();
       http = null;
     }
   }

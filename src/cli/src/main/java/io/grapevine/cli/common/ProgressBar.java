@@ -51,8 +51,6 @@ public final class ProgressBar implements AutoCloseable {
 
   @Override
   public synchronized void close() {
-    // The HTTP client may keep reading after a failure. Those reads must not redraw the bar.
-    total = 0;
     if (shown >= 0) {
       terminal.err().print("\r\033[K");
     }

@@ -1,21 +1,16 @@
 package io.grapevine.cli.common;
 
-import static java.net.http.HttpRequest.BodyPublishers.ofString;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.grapevine.cli.common.Request.Part;
 import io.grapevine.job.Content;
 import io.grapevine.job.FileEntry;
 import io.grapevine.job.data.Digest;
 import io.grapevine.job.data.JsonText;
-import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.io.UncheckedIOException;
 import java.net.URLConnection;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublisher;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,7 +23,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 
 /**
@@ -78,7 +72,7 @@ public record Upload(
   /**
    * Builds the request for payload arguments that have been {@linkplain #findUsageError validated}.
    */
-  public UnaryOperator<HttpRequest.Builder> of(List<String> payload) throws IOException {
+  public Request of(List<String> payload) throws IOException {
     String first = payload.isEmpty() ? "null" : payload.getFirst();
     if (isField(first)) {
       return form(payload);
@@ -87,53 +81,45 @@ public record Upload(
     // A JSON file is sent as a plain JSON payload, not as a named file.
     return file.isPresent()
         ? file(file.get(), !mediaType(file.get().toFile().getName()).equals(Content.JSON))
-        : json(first);
-  }
-
-  public static UnaryOperator<HttpRequest.Builder> json(String text) {
-    return request -> request.header("Content-Type", Content.JSON).POST(ofString(text));
+        : Request.json("POST", first);
   }
 
   /**
    * Uses a file as the request body. The peer treats the payload as a file only if {@code withName}
    * is true.
    */
-  public UnaryOperator<HttpRequest.Builder> file(Path file, boolean withName) throws IOException {
+  public Request file(Path file, boolean withName) throws IOException {
     String name = file.toFile().getName();
-    BodyPublisher body = content(file);
-    return request -> {
-      if (withName) {
-        String encoded = HexFormat.of().withPrefix("%").formatHex(name.getBytes(UTF_8));
-        request.header("Content-Disposition", "attachment; filename*=UTF-8''" + encoded);
-      }
-      return request.header("Content-Type", mediaType(name)).POST(body);
-    };
+    Request request = Request.post(mediaType(name), List.of(content(file)));
+    String encoded = HexFormat.of().withPrefix("%").formatHex(name.getBytes(UTF_8));
+    return withName
+        ? request.with("Content-Disposition", "attachment; filename*=UTF-8''" + encoded)
+        : request;
   }
 
   /**
    * Builds a multipart form (RFC 7578) from fields like {@code width=640} or {@code video=@a.mkv}.
    */
-  private UnaryOperator<HttpRequest.Builder> form(List<String> fields) throws IOException {
+  private Request form(List<String> fields) throws IOException {
     String boundary = UUID.randomUUID().toString();
-    List<BodyPublisher> pieces = new ArrayList<>();
+    List<Part> pieces = new ArrayList<>();
     for (String field : fields) {
       String[] pair = field.split("=", 2);
       String head =
           "--%s\r\nContent-Disposition: form-data; name=\"%s\"".formatted(boundary, pair[0]);
-      BodyPublisher value = ofString(pair[1]);
+      Part value = Part.of(pair[1]);
       if (pair[1].startsWith("@")) {
         Path file = terminal.folder().resolve(pair[1].substring(1));
         String name = FileEntry.baseName(file.toString());
         Optional<Digest> known = digestIfKnown(file);
         head += "; filename=\"%s\"\r\nContent-Type: %s".formatted(name, mediaType(name));
         head += known.map(digest -> "\r\nGrapevine-Digest: " + digest).orElse("");
-        value = known.isPresent() ? BodyPublishers.noBody() : content(file);
+        value = known.isPresent() ? Part.of("") : content(file);
       }
-      pieces.addAll(List.of(ofString(head + "\r\n\r\n"), value, ofString("\r\n")));
+      pieces.addAll(List.of(Part.of(head + "\r\n\r\n"), value, Part.of("\r\n")));
     }
-    pieces.add(ofString("--" + boundary + "--\r\n"));
-    BodyPublisher body = BodyPublishers.concat(pieces.toArray(BodyPublisher[]::new));
-    return it -> it.header("Content-Type", "multipart/form-data; boundary=" + boundary).POST(body);
+    pieces.add(Part.of("--" + boundary + "--\r\n"));
+    return Request.post("multipart/form-data; boundary=" + boundary, pieces);
   }
 
   private Optional<Digest> digestIfKnown(Path file) throws IOException {
@@ -147,7 +133,9 @@ public record Upload(
         digest = copy(reading.track(Files.newInputStream(file)), OutputStream.nullOutputStream());
       }
     }
-    var missing = peer.call("/files/missing", json("{\"digests\":[\"%s\"]}".formatted(digest)));
+    var missing =
+        peer.call(
+            "/files/missing", Request.json("POST", "{\"digests\":[\"%s\"]}".formatted(digest)));
     return missing.path("digests").isEmpty() ? Optional.of(digest) : Optional.empty();
   }
 
@@ -168,36 +156,30 @@ public record Upload(
     return Digest.ofDigest(hash.digest());
   }
 
-  private BodyPublisher content(Path file) throws IOException {
+  private Part content(Path file) throws IOException {
     long size = Files.size(file);
+    FileTime modified = Files.getLastModifiedTime(file);
     bar.expect(size);
-    return size == 0
-        ? BodyPublishers.noBody()
-        : BodyPublishers.fromPublisher(BodyPublishers.ofInputStream(() -> open(file, size)), size);
+    return new Part(size, out -> send(file, size, modified, out));
   }
 
-  /**
-   * Opens a file for reading. Reads fail if the file is modified, because the job would otherwise
-   * receive a mix of old and new content.
-   */
-  private InputStream open(Path file, long size) {
-    try {
-      FileTime modified = Files.getLastModifiedTime(file);
-      return new FilterInputStream(bar.track(Files.newInputStream(file))) {
-        @Override
-        public int read(byte[] buffer, int offset, int length) throws IOException {
-          int count = super.read(buffer, offset, length);
-          if (Files.size(file) != size || !Files.getLastModifiedTime(file).equals(modified)) {
-            throw new FileSystemException(
-                file.toString(),
-                null,
-                "The file changed during the upload. Finish writing it first.");
-          }
-          return count;
+  /** Fails if the file is modified, because the job would get a mix of old and new content. */
+  private void send(Path file, long size, FileTime modified, OutputStream out) throws IOException {
+    byte[] buffer = new byte[PeerClient.BUFFER_BYTES];
+    try (InputStream in = bar.track(Files.newInputStream(file))) {
+      for (long left = size; left > 0; ) {
+        int count = in.read(buffer, 0, (int) Math.min(buffer.length, left));
+        if (count < 0
+            || Files.size(file) != size
+            || !Files.getLastModifiedTime(file).equals(modified)) {
+          throw new FileSystemException(
+              file.toString(),
+              null,
+              "The file changed during the upload. Finish writing it first.");
         }
-      };
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+        out.write(buffer, 0, count);
+        left -= count;
+      }
     }
   }
 

@@ -4,12 +4,12 @@ import io.grapevine.cli.common.CallBackoff;
 import io.grapevine.cli.common.CallException;
 import io.grapevine.cli.common.PeerClient;
 import io.grapevine.cli.common.ProgressBar;
+import io.grapevine.cli.common.Request;
 import io.grapevine.cli.common.Terminal;
 import io.grapevine.cli.common.Upload;
 import io.grapevine.cli.map.MapRun.FileFailedException;
 import io.grapevine.job.data.Digest;
 import java.io.IOException;
-import java.net.http.HttpRequest;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -17,7 +17,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
-import java.util.function.UnaryOperator;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -101,13 +100,8 @@ final class MapJobs {
         template.fields().isEmpty()
             ? upload.file(input.file(), true)
             : upload.of(template.fieldsFor(input.file()));
-    // With "Expect: 100-continue", the peer can reject a large file before it is uploaded.
-    boolean isLarge = (input.size() >> 20) >= MEGABYTES_AT_ONCE;
     String path = "/queues/" + template.type() + "/jobs?" + PeerClient.query(template.options());
-    return peer.call(
-            path, it -> payload.apply(it).header("Idempotency-Key", key).expectContinue(isLarge))
-        .path("id")
-        .asString("");
+    return peer.call(path, payload.with("Idempotency-Key", key)).path("id").asString("");
   }
 
   /** Throws unless a retry of the rejected submission may succeed. */
@@ -117,7 +111,7 @@ final class MapJobs {
     }
     // Wait out a possible outage by blocking until the peer responds. If the peer was up all along,
     // the failure was a rejection of the file, even if it looked like a closed connection.
-    var _ = call("/queues/" + template.type(), UnaryOperator.identity());
+    var _ = call("/queues/" + template.type(), Request.GET);
     if (tries >= MIN_TRIES && open.isEmpty()) {
       progress.noteOnce(
           "The next file is waiting for capacity on the peer. " + refused.getMessage());
@@ -158,8 +152,7 @@ final class MapJobs {
   private void change(String id, String action) throws IOException {
     changes.acquireUninterruptibly();
     try {
-      var _ =
-          call("/jobs/" + id + "/" + action, it -> it.POST(HttpRequest.BodyPublishers.noBody()));
+      var _ = call("/jobs/" + id + "/" + action, Request.of("POST"));
     } catch (CallException refused) {
       if (refused.isTemporary()) {
         throw refused;
@@ -169,10 +162,10 @@ final class MapJobs {
     }
   }
 
-  JsonNode call(String path, UnaryOperator<HttpRequest.Builder> details) throws IOException {
+  JsonNode call(String path, Request request) throws IOException {
     for (var backoff = new CallBackoff(MAX_OUTAGE); ; ) {
       try {
-        return peer.call(path, details);
+        return peer.call(path, request);
       } catch (CallException failed) {
         backoff.sleepOrRethrow(failed);
         progress.noteOnce("The peer is unreachable or busy. Retrying for up to ten minutes.");

@@ -3,7 +3,7 @@ package io.grapevine.cli.map;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import io.grapevine.cli.common.CallException;
-import io.grapevine.cli.common.Upload;
+import io.grapevine.cli.common.Request;
 import java.io.IOException;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -71,7 +71,7 @@ final class MapPoller {
 
   private int poll() throws IOException {
     String body = JsonMapper.shared().writeValueAsString(Map.of("ids", awaited.keySet()));
-    JsonNode answer = jobs.call("/jobs/finished", Upload.json(body));
+    JsonNode answer = jobs.call("/jobs/finished", Request.json("POST", body));
     answer.path("items").forEach(job -> complete(job.path("id"), job));
     answer.path("missing").forEach(id -> complete(id, MissingNode.getInstance()));
     return answer.path("items").size() + answer.path("missing").size();
@@ -87,7 +87,7 @@ final class MapPoller {
   private void explainWait() throws IOException {
     try {
       // Only this thread removes jobs, so the map is not empty.
-      JsonNode job = jobs.call("/jobs/" + awaited.firstKey(), it -> it);
+      JsonNode job = jobs.call("/jobs/" + awaited.firstKey(), Request.GET);
       if (job.hasNonNull("waitsFor")) {
         progress.noteOnce("The next job is waiting. " + job.path("waitsFor").asString(""));
       }
