@@ -31,7 +31,7 @@ RUN echo 'grapevine:x:10001:10001:Grapevine:/grapevine:/usr/sbin/nologin' >>/etc
  && echo 'grapevine:x:10001:' >>/etc/group \
  && install -d -o 10001 -g 10001 /grapevine/data /grapevine/network /grapevine/access
 WORKDIR /grapevine
-COPY src/docker/probe ./
+COPY src/docker/probe src/docker/client-compilers.json ./
 COPY src/docker/grapevine /usr/local/bin/
 COPY --from=layers /layers/dependencies ./
 COPY --from=layers /layers/snapshot-dependencies ./

@@ -54,6 +54,13 @@ def test_cache_is_trained_with_the_options_of_a_peer() -> None:
     assert tuning(cache.read_text()) == tuning(arguments)
 
 
+@pytest.mark.parametrize(("command", "is_client"), [("map", True), ("jobs", True), ("work", False)])
+def test_compiler_directives_are_only_for_client_commands(command: str, is_client: bool) -> None:
+    train()
+
+    assert ("CompilerDirectivesFile" in java_arguments(command)) == is_client
+
+
 @pytest.mark.parametrize("given", [None, "/opt/tasks/bin/python"])
 def test_tasks_get_the_interpreter_of_the_launcher_unless_another_is_given(
     given: str | None, monkeypatch: pytest.MonkeyPatch

@@ -16,6 +16,13 @@ JAVA_OPTIONS = [
     "-XX:MaxInlineLevel=6",
 ]
 
+# A client command ends before C2 would pay off, except for hashes and ciphers, for which C1 has no intrinsics.
+CLIENT_OPTIONS = [
+    "-XX:+UnlockDiagnosticVMOptions",
+    f"-XX:CompilerDirectivesFile={os.path.join(os.path.dirname(__file__), 'client-compilers.json')}",
+    "-XX:-DisplayVMOutput",  # The JVM would report the directives on stdout.
+]
+
 
 def main() -> None:
     """Replaces this process with the JVM, so that the JVM receives signals and sets the exit status."""
@@ -27,9 +34,8 @@ def main() -> None:
     options = [*JAVA_OPTIONS]
     # Without a command the jar runs `serve`.
     is_peer = not arguments or arguments[0].startswith("-") or arguments[0] in ("serve", "work")
-    # Short commands run with C1 only. These three hash files, and C1 has no SHA-256 intrinsic.
-    if not is_peer and arguments[0] not in ("map", "submit", "result"):
-        options.append("-XX:TieredStopAtLevel=1")
+    if not is_peer:
+        options += CLIENT_OPTIONS
     if arguments[:1] == ["work"]:
         # The default initial heap is a fraction of the machine's memory. Leave that memory to the tasks.
         options.append("-Xms48m")
