@@ -49,6 +49,15 @@ public final class CipherState {
     }
   }
 
+  /** Returns a state with a key of zeros, which protects nothing. It is for warming up the JVM. */
+  public static CipherState insecure(NoiseCipher kind) {
+    return new CipherState(kind, new byte[32]);
+  }
+
+  public NoiseCipher kind() {
+    return kind;
+  }
+
   /**
    * Encrypts one message. Input and output may be the same array if both begin at the same offset
    * or the ranges do not overlap.

@@ -117,6 +117,7 @@ final class NoiseSocket {
     int length = messageLength();
     while (length >= 0 && receivedEnd - receivedStart >= LENGTH_BYTES + length) {
       int offset = receivedStart + LENGTH_BYTES;
+      CipherWarmUp.SHARED.onMessage(noise.receiver().kind(), length);
       int plain = noise.receiver().decrypt(received, offset, length, received, offset);
       receivedStart = offset + length;
       isLengthDecrypted = false;
@@ -183,6 +184,7 @@ final class NoiseSocket {
    * socket.
    */
   int send(int end) throws IOException {
+    CipherWarmUp.SHARED.onMessage(noise.sender().kind(), end - LENGTH_BYTES);
     int length =
         noise.sender().encrypt(sending, LENGTH_BYTES, end - LENGTH_BYTES, sending, LENGTH_BYTES);
     sending[0] = (byte) (length >> 8);
