@@ -1,5 +1,8 @@
 package io.grapevine.files;
 
+import static java.nio.file.StandardOpenOption.CREATE_NEW;
+import static java.nio.file.StandardOpenOption.WRITE;
+
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.DamagedDataException;
 import io.grapevine.job.data.Digest;
@@ -11,11 +14,14 @@ import java.io.InterruptedIOException;
 import java.io.RandomAccessFile;
 import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.Optional;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.IntStream;
@@ -32,6 +38,9 @@ import org.slf4j.LoggerFactory;
 public record BlobFile(Path path, Digest digest, long size) implements Bytes.Source {
   /** Size of a checksummed piece. Changing it would make existing files unreadable. */
   static final int PIECE = 128 << 10;
+
+  /** The bytes that the kernel copies before the thread yields. */
+  private static final int COPY_STEP = 8 << 20;
 
   private static final Lock YIELD_LOCK = new ReentrantLock(true);
   private static final Logger LOG = LoggerFactory.getLogger(BlobFile.class);
@@ -98,6 +107,35 @@ public record BlobFile(Path path, Digest digest, long size) implements Bytes.Sou
     }
     Files.deleteIfExists(path);
     throw damage("is damaged");
+  }
+
+  /**
+   * Lets the kernel copy the data into a new file, and verifies the copy against the stored
+   * checksums. On Linux this is copy_file_range(2), so a file system with reflinks, such as XFS,
+   * shares the blocks until one of the files is written.
+   *
+   * @return the CRC of each piece, or empty if this file is missing or the copy does not match
+   */
+  Optional<int[]> copyTo(Path target) throws IOException {
+    byte[] stored;
+    try (FileChannel from = FileChannel.open(path);
+        FileChannel to = FileChannel.open(target, CREATE_NEW, WRITE)) {
+      for (long position = 0; position < size; ) {
+        yieldProcessor();
+        long count = from.transferTo(position, Math.min(COPY_STEP, size - position), to);
+        if (count == 0) {
+          return Optional.empty(); // The file is too short.
+        }
+        position += count;
+      }
+      // One byte more than the trailer reveals a file that is too long.
+      int limit = Math.toIntExact(length() - size + 1);
+      stored = Channels.newInputStream(from.position(size)).readNBytes(limit);
+    } catch (NoSuchFileException _) {
+      return Optional.empty();
+    }
+    return Optional.of(crcsOf(target, size))
+        .filter(crcs -> Arrays.equals(stored, trailer(IntStream.of(crcs), digest)));
   }
 
   /**

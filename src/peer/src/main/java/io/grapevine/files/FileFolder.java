@@ -373,7 +373,7 @@ public final class FileFolder implements AutoCloseable {
       return Bytes.of(file(digest, size), size);
     }
 
-    private BlobFile file(Digest digest, long size) {
+    BlobFile file(Digest digest, long size) {
       return new BlobFile(area.resolve(digest.hex()), digest, size);
     }
 

@@ -14,6 +14,7 @@ import java.security.DigestOutputStream;
 import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
@@ -62,6 +63,21 @@ final class PlainFile implements Bytes.Source {
       }
     }
     return new PlainFile(path, Digest.ofDigest(hash.digest()), size, crcs);
+  }
+
+  /**
+   * Like {@link #copy(Blob, Path)}, but lets the kernel copy a large blob that is on this disk.
+   *
+   * @param local the file that holds the blob, unless the blob is in a database or a bucket
+   */
+  static PlainFile copy(Blob blob, BlobFile local, Path path) throws IOException {
+    Optional<int[]> crcs = blob.bytes().isLarge() ? local.copyTo(path) : Optional.empty();
+    if (crcs.isPresent()) {
+      return new PlainFile(path, blob.digest(), blob.size(), crcs.get());
+    }
+    // If the blob is damaged, reading it reports that.
+    Files.deleteIfExists(path);
+    return copy(blob, path);
   }
 
   /** Writes a blob into a file that does not exist yet. */

@@ -94,7 +94,8 @@ public final class Workspace implements AutoCloseable {
     }
     blobs.allowance().requireSpace(missing.values().stream().mapToLong(Blob::size).sum());
     for (Map.Entry<Path, Blob> each : missing.entrySet()) {
-      remember(PlainFile.copy(each.getValue(), each.getKey()), true);
+      Blob blob = each.getValue();
+      remember(PlainFile.copy(blob, blobs.file(blob.digest(), blob.size()), each.getKey()), true);
     }
     return paths;
   }

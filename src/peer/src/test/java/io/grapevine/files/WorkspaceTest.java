@@ -14,6 +14,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.data.Blob;
+import io.grapevine.job.data.Bytes;
+import io.grapevine.job.data.DamagedDataException;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.worker.Assignment;
 import java.io.IOException;
@@ -103,6 +105,44 @@ class WorkspaceTest {
 
     assertThat(root.resolve("cache", "spares")).isEmptyDirectory();
     assertThat(scope(1).exists(older.digest(), older.size())).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2 * BlobFile.PIECE + 1, 9 << 20})
+  void storedFileIsCopiedByTheKernelAndStaysIndependentOfItsCopy(int size) throws IOException {
+    Blob stored = store(blob(size));
+
+    // Only the kernel can copy this blob, because reading it fails.
+    Blob unreadable = new Blob(Bytes.absent(size), stored.digest());
+    Path input = workspace.layOut(List.of(file("", unreadable))).getFirst();
+
+    assertThat(Files.readAllBytes(input)).isEqualTo(blob(size).bytes().array());
+    assertThat(Files.getPosixFilePermissions(input))
+        .isEqualTo(Files.getPosixFilePermissions(input(workspace)));
+    Files.write(input, new byte[9], StandardOpenOption.WRITE);
+    assertThat(stored.bytes().array()).isEqualTo(blob(size).bytes().array());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"data", "checksum", "shorter", "longer", "missing"})
+  void damagedStoredFileIsNotPassedToAHandler(String damage) throws IOException {
+    Blob stored = store(LARGE);
+    Path path = scope(1).file(LARGE.digest(), LARGE.size()).path();
+    try (var file = new RandomAccessFile(path.toFile(), "rw")) {
+      switch (damage) {
+        case "data", "checksum" -> {
+          file.seek(damage.equals("data") ? BlobFile.PIECE : LARGE.size());
+          file.writeInt(0x12345678);
+        }
+        case "shorter" -> file.setLength(BlobFile.PIECE);
+        case "longer" -> file.setLength(file.length() + 1);
+        default -> Files.delete(path);
+      }
+    }
+
+    assertThatThrownBy(() -> workspace.layOut(List.of(file("", stored))))
+        .isInstanceOf(DamagedDataException.class);
+    assertThat(stored.bytes().isDamaged()).isTrue();
   }
 
   @Test
@@ -210,6 +250,10 @@ class WorkspaceTest {
     return folder.of(
         new Assignment(peer(requester), new AttemptId(job(1), 1), JobSamples.reservation(1)),
         peer(0));
+  }
+
+  private Blob store(Blob blob) throws IOException {
+    return scope(1).add(files(blob)).files().stream().findFirst().orElseThrow().blob();
   }
 
   private static Path input(Workspace workspace) throws IOException {
