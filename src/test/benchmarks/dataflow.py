@@ -5,7 +5,7 @@
     pipeline  a file is split into twenty parts, which are changed and joined again
 
 One worker with two slots does next to nothing with the files. It is behind the same proxy as in distance.py, so this
-needs root, iproute2, the Python client, and conda-forge's ndcctools for TaskVine.
+needs root, iproute2, both Python packages of Grapevine, and conda-forge's ndcctools for TaskVine.
 """
 
 import argparse

@@ -9,8 +9,8 @@
     one-file  a single payload of 200 MB
 
 The requester and the Python worker are real processes, but a job only sleeps, and the link is a proxy without packet
-loss. A network namespace keeps the worker from bypassing the proxy, so this needs root and iproute2. It also needs the
-Python client from src/python, rabbitmq-server for Celery, and conda-forge's ndcctools for TaskVine.
+loss. A network namespace keeps the worker from bypassing the proxy, so this needs root and iproute2. It also needs
+both Python packages of Grapevine, rabbitmq-server for Celery, and conda-forge's ndcctools for TaskVine.
 """
 
 import argparse
@@ -18,6 +18,7 @@ import contextlib
 import functools
 import json
 import os
+import subprocess
 import sys
 import tempfile
 import time
@@ -32,11 +33,11 @@ from makespan import Celery, PrefetchingCelery, Program
 from support import http
 from support.links import MBIT, Link
 from support.namespaces import sh
-from support.peers import JAR, JAVA, as_arguments, free_address
+from support.peers import as_arguments, free_address
 from support.waiting import PATIENCE
 
 KB, MB = 10**3, 10**6
-JVM_OPTIONS = ("-XX:+UseSerialGC",)  # C2 stays on, since C1 has no intrinsics for the ciphers and SHA-256.
+GRAPEVINE = Path(sys.executable).with_name("grapevine")  # The launcher, which has its own JVM options.
 
 
 class Scenario(NamedTuple):
@@ -101,16 +102,17 @@ def start_requester_and_worker(link, stack, *work):
     """Starts a requester, and `grapevine work` with these arguments behind the link. Returns the requester's URL."""
     folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
     port, address = http.free_port(), f"/ip4/127.0.0.1/tcp/{link.port}"
-    grapevine = [JAVA, *JVM_OPTIONS, "-jar", JAR]
+    # The first peer of an installation would build this AOT cache in the background, during the measurement.
+    subprocess.check_call([sys.executable, "-m", "grapevine_server._cache"], stdout=subprocess.DEVNULL)
 
     def peer(command, settings, *rest):
         arguments = as_arguments({"network.secret-file": folder / "secret", "network.mdns": False} | settings)
-        program = Program(*command, f"--server.port={port}", *arguments, *rest, GRAPEVINE_PYTHON=sys.executable)
+        program = Program(*command, f"--server.port={port}", *arguments, *rest)
         return stack.enter_context(program)
 
-    requester = peer(grapevine, {"roles": "requester", "access.open": True, "network.listen": address})
+    requester = peer([GRAPEVINE], {"roles": "requester", "access.open": True, "network.listen": address})
     peer(
-        ["ip", "netns", "exec", link.namespace, *grapevine, "work"],
+        ["ip", "netns", "exec", link.namespace, GRAPEVINE, "work"],
         {"roles": "worker", "network.listen": free_address(), "network.bootstrap": address},
         *work,
     )

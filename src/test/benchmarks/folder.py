@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Measures the time that `grapevine map` needs for a folder, beside GNU parallel over SSH with --trc.
 
-One worker compresses each file with gzip. It is behind the links of dataflow.py, so this needs root, iproute2 and the
-Python client. GNU parallel needs the packages parallel, rsync and openssh-server.
+One worker compresses each file with gzip. It is behind the links of dataflow.py, so this needs root, iproute2 and both
+Python packages of Grapevine. GNU parallel needs the packages parallel, rsync and openssh-server.
 """
 
 import argparse
@@ -18,9 +18,8 @@ from pathlib import Path
 
 import figures
 from dataflow import LINKS
-from distance import JVM_OPTIONS, KB, MB, isolated_link, start_requester_and_worker
+from distance import GRAPEVINE, KB, MB, isolated_link, start_requester_and_worker
 from makespan import Program
-from support.peers import JAR, JAVA
 from support.waiting import until
 
 SLOTS = 4
@@ -52,8 +51,7 @@ def start_grapevine(link, stack, options):
     """Returns the command that turns the folder `in` into `out`, and the directions to and from the worker."""
     compress = ["sh", "-c", 'gzip -1 <"$0" >"$1"', "{input}", "{output}.gz"]
     url = start_requester_and_worker(link, stack, "--type", "compress", "--concurrency", SLOTS, "--", *compress)
-    grapevine = ["env", f"GRAPEVINE_URL={url}", JAVA, *JVM_OPTIONS, "-jar", JAR]
-    return [*grapevine, "map", "compress", "in", "--save", "out"], link.down, link.up
+    return ["env", f"GRAPEVINE_URL={url}", GRAPEVINE, "map", "compress", "in", "--save", "out"], link.down, link.up
 
 
 def start_parallel(link, stack, options):

@@ -4,7 +4,7 @@
 Each system gets one machine, three workers and jobs that return their payload of 1 KiB. A job is on disk before its
 caller hears of it, except with Ray, which keeps nothing. The callers are Python programs on the same processors.
 
-Run it from the root of the repository. It needs target/grapevine.jar and a Java 25 (in JAVA_HOME or on the path),
+Run it from the root of the repository. It needs target/grapevine.jar and a JDK 25 (in JAVA_HOME or on the path),
 redis-server, nats-server 2.10 or later, and the packages celery, redis, nats-py and ray, and skips a system for
 which something is missing. The plot needs matplotlib.
 """
@@ -28,9 +28,10 @@ import tempfile
 import threading
 import time
 
+import mirror
 from figures import RUNS, draw_medians, median_and_range, print_header, print_row, save, subplots
 from support.http import free_port
-from support.peers import IMAGE_OPTIONS, JAR, JAVA, processor_seconds
+from support.peers import IMAGE_OPTIONS, JAVA, processor_seconds
 
 PAYLOAD = "x" * 1024
 WORKERS = 3
@@ -135,7 +136,7 @@ class System:
 class Grapevine(System):
     """A requester and its workers in one process, connected over TCP. Jobs are submitted over HTTP, and signed."""
 
-    title = "Grapevine, plain jar"
+    title = "Grapevine, no JVM options"
     programs = (JAVA,)
     options: tuple[str, ...] = ()
     warm_up_seconds = 70  # C2 compiles for that long
@@ -147,12 +148,12 @@ class Grapevine(System):
             f"--grapevine.local.workers={workers}",
             *more,
         )
-        self.launch(JAVA, *self.options, "-jar", JAR, *settings)
+        self.launch(JAVA, *self.options, "-jar", mirror.jar(), *settings)
 
     @staticmethod
     def client():
         own = threading.local()
-        body = json.dumps({"type": "echo", "payload": PAYLOAD}).encode()
+        body = json.dumps({"type": mirror.TYPE, "payload": PAYLOAD}).encode()
 
         def job():
             if not hasattr(own, "connection"):
@@ -407,6 +408,8 @@ def warm_figures(name, port, warm_up, seconds):
 
 def measure(name):
     """The figures of one system, by the keys of ROWS."""
+    if name.startswith("grapevine"):
+        mirror.jar()  # Building it is no part of the start.
     began = time.monotonic()
     with running(name) as system:
         job = first_client(system)

@@ -18,9 +18,10 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import figures
+import mirror
 from neighbours import CALLERS, GrapevineServer
 from support import http
-from support.peers import QUICK_START, Peer, as_arguments, free_address, processor_seconds
+from support.peers import JAR, QUICK_START, Peer, as_arguments, free_address, processor_seconds
 from support.waiting import until
 from throughput import JOB, assert_all_succeeded, postgres, wrk
 
@@ -31,7 +32,7 @@ class Cluster:
         self.database = stack.enter_context(postgres())
         addresses = [free_address() for _ in range(sizes[0][0])]
 
-        def start(name, settings):
+        def start(name, settings, jar=JAR):
             common = {
                 "name": name,
                 "access.open": True,
@@ -40,7 +41,9 @@ class Cluster:
                 "network.listen": free_address(),
                 "network.bootstrap": ",".join(addresses),
             }
-            return stack.enter_context(Peer(folder / name, as_arguments(common | settings), jvm_options))
+            peer = Peer(folder / name, as_arguments(common | settings), jvm_options)
+            peer.jar = jar
+            return stack.enter_context(peer)
 
         requester = {"roles": "requester", **self.database.peer_settings()}
         self.requesters = [
@@ -50,7 +53,7 @@ class Cluster:
         self.uninvolved = start("uninvolved", {"roles": "worker", "worker.work-types": "web-scrape"})
         # Each process brings the number of workers up to its key. Its own peer is one of them.
         self.workers = {
-            total: start(f"workers-{total}", {"roles": "worker", "local.workers": total - fewer - 1})
+            total: start(f"workers-{total}", {"roles": "worker", "local.workers": total - fewer - 1}, mirror.jar())
             for fewer, total in itertools.pairwise(sorted({0, *(workers for _, workers in sizes)}))
         }
 
@@ -58,7 +61,7 @@ class Cluster:
         def sees_all(peer):
             known = http.call(peer.port, "GET", "workers")[1].get("items", [])
             has_uninvolved = any(one["name"] == self.uninvolved.name for one in known)
-            return has_uninvolved and sum("echo" in one["workTypes"] for one in known) == workers
+            return has_uninvolved and sum(mirror.TYPE in one["workTypes"] for one in known) == workers
 
         while len(self.requesters) > requesters:
             self.requesters.pop().stop(signal.SIGTERM)

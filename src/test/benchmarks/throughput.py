@@ -7,9 +7,10 @@
     bulk     bulk submissions on PostgreSQL, until the outcomes are stored, beside River    needs Go
     workers  as http, with 3, 12 and 24 workers in the requester's process                  needs wrk
 
-Run it from the root of the repository, on an idle machine. It needs target/grapevine.jar, a Java 25 (in JAVA_HOME
+Run it from the root of the repository, on an idle machine. It needs target/grapevine.jar, a JDK 25 (in JAVA_HOME
 or on the path) and the programs of PostgreSQL, of which it starts a server of its own. Each system is warmed up
-once, and each figure is the median of three runs with their range.
+once, and each figure is the median of three runs with their range. Grapevine runs the handler in Mirror.java.
+River runs in the process that submits, so its row has no HTTP, results or network.
 """
 
 import argparse
@@ -23,6 +24,7 @@ import subprocess
 import tempfile
 import time
 
+import mirror
 import neighbours
 from figures import RUNS, draw_medians, median_and_range, print_header, print_row, save, subplots
 from support.peers import as_arguments
@@ -31,7 +33,7 @@ from support.postgres import Postgres
 HERE = pathlib.Path(__file__).parent
 CLIENT_WARM_UP = 5  # seconds, for Python clients and for the systems without a JIT compiler
 BULK_JOBS = 1000
-JOB = {"type": "echo", "payload": neighbours.PAYLOAD}
+JOB = {"type": mirror.TYPE, "payload": neighbours.PAYLOAD}
 
 
 @contextlib.contextmanager
