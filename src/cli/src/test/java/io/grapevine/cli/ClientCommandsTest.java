@@ -102,6 +102,19 @@ class ClientCommandsTest {
   }
 
   @ParameterizedTest
+  @CsvSource({
+    "GRAPEVINE_URL, http://nas:99999, is not a URL",
+    "GRAPEVINE_URL, http://[nas, is not a URL",
+    "GRAPEVINE_KEY, 'secret\nHost: other', contains a non-printable"
+  })
+  void malformedVariableIsNamedButNotShown(String name, String value, String error) {
+    user.environment.put(name, value);
+
+    assertThat(user.run("members")).isOne();
+    assertThat(user.err()).contains(name + " " + error).doesNotContain("secret");
+  }
+
+  @ParameterizedTest
   @CsvSource({"403, .*status 403. No.", "409, No.", "401, .*GRAPEVINE_KEY."})
   void refusalIsExplained(int status, String expected) {
     answer(status, Map.of("detail", "No."));

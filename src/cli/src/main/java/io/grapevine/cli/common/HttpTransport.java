@@ -10,6 +10,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.apache.hc.client5.http.classic.methods.HttpUriRequestBase;
+import org.apache.hc.client5.http.config.ConnectionConfig;
 import org.apache.hc.client5.http.config.RequestConfig;
 import org.apache.hc.client5.http.impl.classic.CloseableHttpClient;
 import org.apache.hc.client5.http.impl.classic.HttpClients;
@@ -20,18 +21,19 @@ import org.apache.hc.core5.http.HttpEntity;
 import org.apache.hc.core5.http.HttpHost;
 import org.apache.hc.core5.http.io.entity.EntityTemplate;
 import org.apache.hc.core5.io.CloseMode;
+import org.apache.hc.core5.util.TimeValue;
 import org.apache.hc.core5.util.Timeout;
 
 /**
  * Sends requests over HTTP/1.1 with blocking I/O, which takes a third less processor time than the
- * JDK's asynchronous client. It follows no redirect, uses no proxy, and repeats no request.
- * Thread-safe.
+ * JDK's asynchronous client. It follows no redirect and uses no proxy. Thread-safe.
  */
 final class HttpTransport implements AutoCloseable {
-  /** More than {@code map} has concurrent requests. */
+  /** This exceeds the 14 concurrent requests of the {@code map} command. */
   private static final int MAX_CONNECTIONS = 16;
 
-  private static final int MIN_BYTES_PER_SECOND = 10_000;
+  /** The slowest upload that does not time out. */
+  static final int MIN_BYTES_PER_SECOND = 10_000;
 
   /**
    * A larger body is announced with {@code Expect: 100-continue} (RFC 9110 section 10.1.1), so that
@@ -52,7 +54,7 @@ final class HttpTransport implements AutoCloseable {
   }
 
   /**
-   * @param timeout the time for a request without a body. Each 10 kB of a body add one second.
+   * @param timeout the time for a request without a body. A body adds one second for each 10 kB.
    */
   HttpTransport(Duration timeout) {
     this.timeout = timeout;
@@ -61,6 +63,11 @@ final class HttpTransport implements AutoCloseable {
             PoolingHttpClientConnectionManagerBuilder.create()
                 .setMaxConnTotal(MAX_CONNECTIONS)
                 .setMaxConnPerRoute(MAX_CONNECTIONS)
+                // A proxy that reloads closes its idle connections, so check each before its reuse.
+                .setDefaultConnectionConfig(
+                    ConnectionConfig.custom()
+                        .setValidateAfterInactivity(TimeValue.ZERO_MILLISECONDS)
+                        .build())
                 // Load the certificates only for HTTPS, because that delays the start.
                 .setTlsSocketStrategy(
                     (socket, host, port, attachment, context) ->
@@ -81,10 +88,10 @@ final class HttpTransport implements AutoCloseable {
     call.setConfig(RequestConfig.custom().setResponseTimeout(Timeout.of(maxSilence)).build());
     // A socket has no timeout for writes, so a timer cancels the call.
     Duration limit = timeout.plusSeconds(request.size() / MIN_BYTES_PER_SECOND);
-    var timer = new CompletableFuture<>().completeOnTimeout(limit, limit.toMillis(), MILLISECONDS);
+    var timer = new CompletableFuture<>().completeOnTimeout(true, limit.toMillis(), MILLISECONDS);
     var _ = timer.thenRun(call::cancel);
     try {
-      ClassicHttpResponse response = client.executeOpen(HttpHost.create(uri), call, null);
+      ClassicHttpResponse response = execute(HttpHost.create(uri), call);
       return reader.read(response.getCode(), bodyOf(response, call));
     } catch (IOException | IllegalStateException failed) {
       // The client reports a cancellation with either of these, depending on its moment.
@@ -94,6 +101,18 @@ final class HttpTransport implements AutoCloseable {
       throw failed;
     } finally {
       timer.cancel(false);
+    }
+  }
+
+  /** Repeats a GET once, since a reused connection may close just then (RFC 9112 section 9.3.1). */
+  private ClassicHttpResponse execute(HttpHost host, HttpUriRequestBase call) throws IOException {
+    try {
+      return client.executeOpen(host, call, null);
+    } catch (IOException failed) {
+      if (!call.getMethod().equals("GET") || call.isCancelled()) {
+        throw failed;
+      }
+      return client.executeOpen(host, call, null);
     }
   }
 

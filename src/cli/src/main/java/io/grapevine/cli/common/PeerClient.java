@@ -41,7 +41,6 @@ public final class PeerClient {
 
   private static final String URL = "GRAPEVINE_URL";
   private static final String KEY = "GRAPEVINE_KEY";
-  private static final String NOT_A_URL = URL + " is not a URL. Write it as http://nas:8080";
   private static final int MAX_PORT = 65_535;
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final int MAX_RESPONSE_BYTES = 64 << 20;
@@ -54,7 +53,7 @@ public final class PeerClient {
    */
   private record Target(String url, Optional<String> credential) {}
 
-  private record Response(int status, byte[] body) {}
+  private record Response<T>(int status, T body) {}
 
   public PeerClient(Terminal terminal) {
     this.terminal = terminal;
@@ -68,8 +67,8 @@ public final class PeerClient {
   private synchronized Target target() throws IOException {
     Optional<String> url = terminal.variable(URL);
     if (url.isPresent()) {
-      if (!url.get().matches("https?://[\\w.:\\[\\]-]+(/[\\w./-]*)?")) {
-        throw new IOException(NOT_A_URL);
+      if (!isUrl(url.get())) {
+        throw new IOException(URL + " is not a URL. Write it as http://nas:8080");
       }
       return new Target(url.get().replaceFirst("/+$", ""), terminal.variable(KEY));
     }
@@ -77,6 +76,15 @@ public final class PeerClient {
     String address =
         AddressFile.find(keyFile).orElseThrow(() -> notRunning(keyFile.resolveSibling("")));
     return new Target(address, AddressFile.token(keyFile));
+  }
+
+  private static boolean isUrl(String text) {
+    try {
+      return text.matches("https?://[\\w.:\\[\\]-]+(/[\\w./-]*)?")
+          && new URI(text).parseServerAuthority().getPort() <= MAX_PORT;
+    } catch (URISyntaxException _) {
+      return false;
+    }
   }
 
   private static IOException notRunning(Path data) {
@@ -150,7 +158,7 @@ public final class PeerClient {
 
   /** Opens a streaming response, with no limit on its size or duration. */
   public InputStream open(String path) throws IOException {
-    return open(path, Request.GET, Duration.ZERO, 0);
+    return open(path, Request.GET, Duration.ZERO).body();
   }
 
   /**
@@ -159,11 +167,14 @@ public final class PeerClient {
    */
   InputStream open(String path, String accept, long from) throws IOException {
     Request request = Request.GET.with("Accept", accept);
-    return open(
-        path, from > 0 ? request.with("Range", "bytes=" + from + "-") : request, TIMEOUT, from);
+    Response<InputStream> response =
+        open(path, from > 0 ? request.with("Range", "bytes=" + from + "-") : request, TIMEOUT);
+    // If a proxy ignored the range and sent the whole body, skip to the requested offset.
+    response.body().skipNBytes(response.status() == 206 ? 0 : from);
+    return response.body();
   }
 
-  private InputStream open(String path, Request request, Duration maxSilence, long from)
+  private Response<InputStream> open(String path, Request request, Duration maxSilence)
       throws IOException {
     Target target = target();
     return send(
@@ -175,9 +186,7 @@ public final class PeerClient {
           if (status >= 300) {
             throw refusal(target, status, parse(readAll(body)));
           }
-          // If a proxy ignored the range and sent the whole body, skip to the requested offset.
-          body.skipNBytes(status == 206 ? 0 : from);
-          return body;
+          return new Response<>(status, body);
         });
   }
 
@@ -186,13 +195,13 @@ public final class PeerClient {
    */
   public JsonNode call(String path, Request request) throws IOException {
     Target target = target();
-    Response response =
+    Response<byte[]> response =
         send(
             target,
             path,
             request,
             Duration.ZERO,
-            (status, body) -> new Response(status, readAll(body)));
+            (status, body) -> new Response<>(status, readAll(body)));
     JsonNode body = parse(response.body());
     if (response.status() >= 300) {
       throw refusal(target, response.status(), body);
@@ -206,17 +215,21 @@ public final class PeerClient {
 
   private static byte[] readAll(InputStream body) throws IOException {
     try (body) {
-      return body.readNBytes(MAX_RESPONSE_BYTES);
+      byte[] bytes = body.readNBytes(MAX_RESPONSE_BYTES);
+      if (body.read() >= 0) {
+        throw new IOException("the response exceeds 64 MiB");
+      }
+      return bytes;
     }
   }
 
   private <T> T send(
       Target target, String path, Request request, Duration maxSilence, ResponseReader<T> reader)
       throws IOException {
-    URI uri = uri(target, path);
-    Request complete = withHeaders(request, target);
+    URI uri = URI.create(target.url() + "/api/v1" + path);
+    Request authorized = withAcceptAndKey(request, target);
     try {
-      return http().send(uri, complete, maxSilence, reader);
+      return http().send(uri, authorized, maxSilence, reader);
     } catch (FileSystemException | CallException explained) {
       throw explained;
     } catch (IOException failed) {
@@ -227,19 +240,7 @@ public final class PeerClient {
     }
   }
 
-  private static URI uri(Target target, String path) throws IOException {
-    try {
-      URI uri = new URI(target.url() + "/api/v1" + path).parseServerAuthority();
-      if (uri.getPort() <= MAX_PORT) {
-        return uri;
-      }
-    } catch (URISyntaxException _) {
-      // This is reported below.
-    }
-    throw new IOException(NOT_A_URL);
-  }
-
-  private static Request withHeaders(Request request, Target target) throws IOException {
+  private static Request withAcceptAndKey(Request request, Target target) throws IOException {
     Request accepting =
         request.with("Accept", request.headers().getOrDefault("Accept", ANY_RESULT));
     if (target.credential().isEmpty()) {
@@ -247,7 +248,8 @@ public final class PeerClient {
     }
     String key = target.credential().get().strip();
     if (!key.matches("\\p{Print}*")) {
-      throw new IOException(KEY + " has a character that no key has. Copy the key again.");
+      throw new IOException(
+          KEY + " contains a non-printable or non-ASCII character. Copy the key again.");
     }
     return accepting.with("Authorization", "Bearer " + key);
   }

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Timeout;
 class HttpTransportTest {
   private static final Duration BRIEF = Duration.ofMillis(200);
   private static final Duration LONG = Duration.ofHours(1);
+  private static final String EMPTY = "HTTP/1.1 204 No Content\r\n\r\n";
   private static final String ENDLESS = "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\na";
 
   private final ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
@@ -54,8 +55,9 @@ class HttpTransportTest {
                 out.write(new byte[100_000]);
               }
             });
-    // This cancels out the 20 000 seconds that the body adds.
-    try (var http = new HttpTransport(BRIEF.minusSeconds(20_000))) {
+    // This cancels out the time that the body adds.
+    try (var http =
+        new HttpTransport(BRIEF.minusSeconds(size / HttpTransport.MIN_BYTES_PER_SECOND))) {
       assertThatThrownBy(() -> statusOf(http, Request.post("text/plain", List.of(body))))
           .isInstanceOf(SocketTimeoutException.class);
     }
@@ -104,6 +106,35 @@ class HttpTransportTest {
     try (var http = new HttpTransport(LONG);
         InputStream stream = http.send(uri, Request.GET, Duration.ZERO, (_, body) -> body)) {
       assertThat(stream.read()).isEqualTo('a');
+    }
+  }
+
+  @Test
+  void connectionThatThePeerHasClosedIsNotReused() throws IOException {
+    try (var http = new HttpTransport(LONG)) {
+      respond(EMPTY);
+      var _ = statusOf(http, Request.GET);
+      accepted.getFirst().close();
+      respond(EMPTY);
+
+      assertThat(statusOf(http, Request.of("POST"))).isEqualTo(204);
+    }
+  }
+
+  @Test
+  void getIsRepeatedOnceIfItsConnectionClosesButPostIsNot() throws IOException {
+    Thread.startVirtualThread(
+        new FutureTask<>(
+            () -> {
+              server.accept().close();
+              server.accept().close();
+              respond(EMPTY);
+              return true;
+            }));
+
+    try (var http = new HttpTransport(LONG)) {
+      assertThatThrownBy(() -> statusOf(http, Request.of("POST"))).isInstanceOf(IOException.class);
+      assertThat(statusOf(http, Request.GET)).isEqualTo(204);
     }
   }
 
