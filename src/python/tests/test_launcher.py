@@ -54,11 +54,11 @@ def test_cache_is_trained_with_the_options_of_a_peer() -> None:
     assert tuning(cache.read_text()) == tuning(arguments)
 
 
-@pytest.mark.parametrize(("command", "is_client"), [("map", True), ("jobs", True), ("work", False)])
-def test_compiler_directives_are_only_for_client_commands(command: str, is_client: bool) -> None:
+@pytest.mark.parametrize(("command", "hashes"), [("map", True), ("jobs", False), ("work", False)])
+def test_compiler_directives_are_only_for_commands_that_hash(command: str, hashes: bool) -> None:
     train()
 
-    assert ("CompilerDirectivesFile" in java_arguments(command)) == is_client
+    assert ("CompilerDirectivesFile" in java_arguments(command)) == hashes
 
 
 @pytest.mark.parametrize("given", [None, "/opt/tasks/bin/python"])

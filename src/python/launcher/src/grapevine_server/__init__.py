@@ -16,11 +16,12 @@ JAVA_OPTIONS = [
     "-XX:MaxInlineLevel=6",
 ]
 
-# A client command ends before C2 would pay off, except for hashes and ciphers, for which C1 has no intrinsics.
-CLIENT_OPTIONS = [
+# A client command ends before C2 would pay off, except for the intrinsics of hashes and ciphers.
+FILE_COMMANDS = ("map", "submit", "result")
+C2_FOR_HASHES = [
     "-XX:+UnlockDiagnosticVMOptions",
     f"-XX:CompilerDirectivesFile={os.path.join(os.path.dirname(__file__), 'client-compilers.json')}",
-    "-XX:-DisplayVMOutput",  # The JVM would report the directives on stdout.
+    "-XX:-DisplayVMOutput",  # The JVM would report the directives on stdout. This also hides its errors.
 ]
 
 
@@ -35,7 +36,7 @@ def main() -> None:
     # Without a command the jar runs `serve`.
     is_peer = not arguments or arguments[0].startswith("-") or arguments[0] in ("serve", "work")
     if not is_peer:
-        options += CLIENT_OPTIONS
+        options += C2_FOR_HASHES if arguments[0] in FILE_COMMANDS else ["-XX:TieredStopAtLevel=1"]
     if arguments[:1] == ["work"]:
         # The default initial heap is a fraction of the machine's memory. Leave that memory to the tasks.
         options.append("-Xms48m")
