@@ -39,7 +39,7 @@ public record BlobFile(Path path, Digest digest, long size) implements Bytes.Sou
   /** Size of a checksummed piece. Changing it would make existing files unreadable. */
   static final int PIECE = 128 << 10;
 
-  /** The bytes that the kernel copies before the thread yields. */
+  /** The number of bytes that the kernel copies before the thread yields. */
   private static final int COPY_STEP = 8 << 20;
 
   private static final Lock YIELD_LOCK = new ReentrantLock(true);
@@ -114,9 +114,13 @@ public record BlobFile(Path path, Digest digest, long size) implements Bytes.Sou
    * checksums. On Linux this is copy_file_range(2), so a file system with reflinks, such as XFS,
    * shares the blocks until one of the files is written.
    *
-   * @return the CRC of each piece, or empty if this file is missing or the copy does not match
+   * @return the CRC of each piece. If this file is missing or the copy does not match, the result
+   *     is empty and no copy is left
    */
   Optional<int[]> copyTo(Path target) throws IOException {
+    if (!exists()) {
+      return Optional.empty();
+    }
     byte[] stored;
     try (FileChannel from = FileChannel.open(path);
         FileChannel to = FileChannel.open(target, CREATE_NEW, WRITE)) {
@@ -124,18 +128,20 @@ public record BlobFile(Path path, Digest digest, long size) implements Bytes.Sou
         yieldProcessor();
         long count = from.transferTo(position, Math.min(COPY_STEP, size - position), to);
         if (count == 0) {
-          return Optional.empty(); // The file is too short.
+          throw damage("has the wrong length");
         }
         position += count;
       }
-      // One byte more than the trailer reveals a file that is too long.
-      int limit = Math.toIntExact(length() - size + 1);
-      stored = Channels.newInputStream(from.position(size)).readNBytes(limit);
+      stored = Channels.newInputStream(from.position(size)).readAllBytes();
     } catch (NoSuchFileException _) {
+      return Optional.empty(); // The file has just been deleted.
+    }
+    int[] crcs = crcsOf(target, size);
+    if (!Arrays.equals(stored, trailer(IntStream.of(crcs), digest))) {
+      Files.delete(target);
       return Optional.empty();
     }
-    return Optional.of(crcsOf(target, size))
-        .filter(crcs -> Arrays.equals(stored, trailer(IntStream.of(crcs), digest)));
+    return Optional.of(crcs);
   }
 
   /**

@@ -68,7 +68,7 @@ final class PlainFile implements Bytes.Source {
   /**
    * Like {@link #copy(Blob, Path)}, but lets the kernel copy a large blob that is on this disk.
    *
-   * @param local the file that holds the blob, unless the blob is in a database or a bucket
+   * @param local where the blob would be on this disk. It may be in a database or a bucket instead
    */
   static PlainFile copy(Blob blob, BlobFile local, Path path) throws IOException {
     Optional<int[]> crcs = blob.bytes().isLarge() ? local.copyTo(path) : Optional.empty();
@@ -76,7 +76,6 @@ final class PlainFile implements Bytes.Source {
       return new PlainFile(path, blob.digest(), blob.size(), crcs.get());
     }
     // If the blob is damaged, reading it reports that.
-    Files.deleteIfExists(path);
     return copy(blob, path);
   }
 

@@ -8,10 +8,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Gets AES-GCM compiled by C2 when the first large message passes. Only code from C2 uses the
- * processor's AES instructions, and the JVM compiles a method after some thousand calls, whatever
+ * processor's AES instructions, and the JVM compiles a method after a few thousand calls, whatever
  * their size. With large messages alone, the first 200 MB would be encrypted at a tenth of the
  * later speed or less. A burst of small messages makes these calls in a fraction of a second.
- * ChaCha20 needs no warm-up.
+ * ChaCha20 makes many calls for each message, so it is soon fast without a warm-up.
  */
 final class CipherWarmUp {
   /** The instance for all connections, because compiled code belongs to the JVM. */
@@ -40,13 +40,13 @@ final class CipherWarmUp {
     if (cipher == NoiseCipher.AES_GCM
         && bytes > LARGE_MESSAGE_BYTES
         && hasStarted.compareAndSet(false, true)) {
-      background.execute(() -> exercise(cipher));
+      background.execute(CipherWarmUp::exercise);
     }
   }
 
-  private static void exercise(NoiseCipher cipher) {
-    CipherState sender = CipherState.insecure(cipher);
-    CipherState receiver = CipherState.insecure(cipher);
+  private static void exercise() {
+    CipherState sender = CipherState.insecure(NoiseCipher.AES_GCM);
+    CipherState receiver = CipherState.insecure(NoiseCipher.AES_GCM);
     byte[] message = new byte[MESSAGE_BYTES + CipherState.TAG_BYTES];
     try {
       for (int i = 0; i < MESSAGES; i++) {

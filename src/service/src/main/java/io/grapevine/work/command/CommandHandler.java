@@ -559,7 +559,7 @@ public final class CommandHandler implements ReadinessReporter {
             recent.substring(Math.max(0, recent.length() - Failure.MAX_STACK_TRACE_LENGTH)));
       }
     } catch (IOException _) {
-      // The process was killed.
+      // The log was closed.
     }
   }
 }

@@ -47,7 +47,7 @@ final class CommandProcesses {
   private final Process first;
   private final Reader log;
 
-  /** Ends a pending read of the log. */
+  /** Closing this ends a pending read of the log. */
   private final Closeable logSource;
 
   private record Member(long pid, String name) {}
@@ -70,12 +70,14 @@ final class CommandProcesses {
       return new CommandProcesses(first, log, () -> {});
     }
     // The JDK closes the pipes of a process when it exits, so a background process would die of
-    // SIGPIPE when it logs. Any other pipe stays open until its last writer has closed it.
+    // SIGPIPE when it logs. A pipe that the JDK does not own stays open until its last writer has
+    // closed it.
     return LIBC.isPresent() ? startWithOwnPipe(command, LIBC.get()) : startWithRelay(command);
   }
 
   private static CommandProcesses startWithOwnPipe(ProcessBuilder command, Libc libc)
       throws IOException {
+    // Java cannot use a raw file descriptor, so both ends are opened again through /proc.
     Libc.Pipe pipe = libc.pipe();
     try {
       FileChannel source = FileChannel.open(PROC.resolve("self/fd/" + pipe.readEnd()));
@@ -157,8 +159,10 @@ final class CommandProcesses {
   }
 
   private List<ProcessHandle> all() throws IOException {
+    // Finding descendants reads the status of every process, and one that has exited has none.
+    Stream<ProcessHandle> descendants = first.isAlive() ? first.descendants() : Stream.empty();
     return Stream.concat(
-            Stream.concat(Stream.of(first.toHandle()), first.descendants()),
+            Stream.concat(Stream.of(first.toHandle()), descendants),
             members().stream().flatMap(member -> ProcessHandle.of(member.pid()).stream()))
         .distinct()
         .toList();

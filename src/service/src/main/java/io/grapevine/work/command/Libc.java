@@ -39,7 +39,7 @@ final class Libc {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment ends = arena.allocate(JAVA_INT, 2);
       if (call(pipe, ends) != 0) {
-        throw new IOException("a pipe cannot be created, because too many files are open");
+        throw new IOException("a pipe cannot be created. Check the limit on open files");
       }
       return new Pipe(ends.getAtIndex(JAVA_INT, 0), ends.getAtIndex(JAVA_INT, 1));
     }
