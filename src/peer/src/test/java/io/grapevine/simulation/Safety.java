@@ -294,7 +294,7 @@ final class Safety {
         }
       }
       // This entry is in the history that comes with the effect Resumed.
-      case SchedulerEffect.Write(long _, JobEvent.Released _, var _) -> {}
+      case SchedulerEffect.Write(long _, JobEvent.Claimed _, var _) -> {}
       case SchedulerEffect.GiveBack(long _, JobId job, Duration _) ->
           require(observed(job).open.isEmpty(), "only a job without a worker is given back", job);
       case SchedulerEffect.Write(long _, JobEvent event, var result) -> {

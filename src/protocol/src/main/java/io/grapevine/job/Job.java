@@ -161,7 +161,7 @@ public record Job(
     return switch (event) {
       case JobEvent.Submitted submitted -> submitted(submitted);
       case JobEvent.Resumed(var _, var _, PeerId next) -> movedTo(next);
-      case JobEvent.Released(var _, var _, PeerId next, var _) ->
+      case JobEvent.Claimed(var _, var _, PeerId next, var _) ->
           movedTo(next).with(JobStatus.QUEUED, attempts);
       case JobEvent.FannedOut _ ->
           new Job(

@@ -49,8 +49,8 @@ public sealed interface JobEvent {
   /** Returns when the job's timeout started, or empty if the job has not become due yet. */
   static Optional<Instant> firstDueAt(List<JobEvent> history) {
     for (JobEvent event : history.reversed()) {
-      if (event instanceof Released released) {
-        return Optional.of(released.dueAt());
+      if (event instanceof Claimed claim) {
+        return Optional.of(claim.dueAt());
       }
     }
     Submitted first = submission(history);
@@ -62,11 +62,12 @@ public sealed interface JobEvent {
 
   /**
    * A requester has claimed the job from the store. This is recorded only if the job was scheduled,
-   * or previously belonged to another requester.
+   * or previously belonged to another requester. In the store and the API, its name is {@code
+   * RELEASED}.
    *
    * @param dueAt when the job's timeout began
    */
-  record Released(JobId job, Instant at, PeerId requester, Instant dueAt) implements JobEvent {}
+  record Claimed(JobId job, Instant at, PeerId requester, Instant dueAt) implements JobEvent {}
 
   /** The job returns to the store for its backoff, and is due again at {@code until}. */
   record Deferred(JobId job, Instant at, Instant until) implements JobEvent {}

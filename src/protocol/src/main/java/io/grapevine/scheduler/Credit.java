@@ -52,7 +52,8 @@ final class Credit {
   private final RunTimes awardTimes = new RunTimes();
 
   /**
-   * The number of slots that the worker has granted to this requester, according to its latest bid.
+   * The number of slots that the worker has reserved for this requester, according to its latest
+   * bid.
    */
   private int slots = 1;
 
@@ -69,7 +70,7 @@ final class Credit {
   /** The slot used by the latest successful job. Awards of held jobs refer to its reservation. */
   private @Nullable Slot slot;
 
-  void granted(int count) {
+  void setSlots(int count) {
     slots = Math.max(1, count);
   }
 

@@ -24,7 +24,7 @@ public record Grant(
     PeerId worker,
     ReservationId reservation,
     AwardToken token,
-    SlotOrigin slot,
+    SlotOrigin origin,
     List<ScoredBid> bids,
     boolean held,
     long maxPayloadSize,
@@ -32,6 +32,6 @@ public record Grant(
 
   JobEvent.Awarded award(AttemptId attempt, Instant when) {
     return new JobEvent.Awarded(
-        attempt.job(), when, attempt, worker, reservation, token, slot, bids, held, reason);
+        attempt.job(), when, attempt, worker, reservation, token, origin, bids, held, reason);
   }
 }

@@ -93,7 +93,7 @@ final class KnownWorker {
   private final Speed speed = new Speed();
   private final Credit credit = new Credit();
 
-  /** The number of slots that the worker would grant on request, including those in use. */
+  /** The number of slots that the worker would reserve on request, including those in use. */
   private int obtainable;
 
   /**
@@ -202,7 +202,7 @@ final class KnownWorker {
     int inUse = Objects.requireNonNullElse(bid.inUse(), running.size() - unsent.size());
     foreign = Math.clamp((long) load.running() - inUse, 0, Offer.MAX_JOBS);
     obtainable = inUse + bid.slots() + Math.max(0, load.slots() - load.running() - load.reserved());
-    credit.granted(inUse + bid.slots());
+    credit.setSlots(inUse + bid.slots());
     // The bid counts all reserved slots, so subtract those whose awards were still in flight.
     int free = bid.slots() - Math.max(0, running.size() - inUse);
     slots.clear();

@@ -85,7 +85,7 @@ public sealed interface SchedulerEffect {
       Instant dueAt = at.plus(timeLeft).minus(job.spec().timeout());
       return job.isQueuedAt(requester)
           ? List.of(award)
-          : List.of(new JobEvent.Released(job.id(), at, requester, dueAt), award);
+          : List.of(new JobEvent.Claimed(job.id(), at, requester, dueAt), award);
     }
 
     /** Whether {@link Matching} would have made the same choice for this job as for the sample. */

@@ -4,7 +4,7 @@ import io.grapevine.job.selection.ReservationId;
 import io.grapevine.job.selection.SlotOrigin;
 
 /**
- * A worker's capacity for running one job at a time.
+ * A slot that a worker has reserved for this requester.
  *
  * @param reservation the id that an award must include to use the slot
  * @param origin the offer and the bid that obtained the slot, which are recorded in the history of

@@ -171,7 +171,7 @@ final class WorkerRegistry {
 
   /** Releases a grant that no job has used. */
   void release(Grant grant, Instant now) {
-    free(grant.worker(), grant.token(), new Slot(grant.reservation(), grant.slot()), now);
+    free(grant.worker(), grant.token(), new Slot(grant.reservation(), grant.origin()), now);
     worker(grant.worker()).reliability().allowTrial();
   }
 

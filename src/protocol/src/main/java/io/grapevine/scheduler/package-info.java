@@ -8,6 +8,16 @@
  * lost, {@link io.grapevine.scheduler.WriteAhead} delays its messages until the entries that they
  * depend on are durable, and {@link io.grapevine.scheduler.JobRecovery} reloads jobs after a store
  * failure.
+ *
+ * <p>Four terms describe a worker's capacity:
+ *
+ * <ul>
+ *   <li>A <em>slot</em> is the capacity to run one job at a time.
+ *   <li>A <em>reservation</em> is a worker's promise, in a bid, to keep slots for one requester.
+ *   <li><em>Credit</em> is the number of jobs that a requester may send beyond its reserved slots.
+ *   <li>A <em>grant</em> is the requester's decision to use a slot or credit. It becomes an
+ *       <em>award</em> once it has a job.
+ * </ul>
  */
 @NullMarked
 package io.grapevine.scheduler;

@@ -274,7 +274,7 @@ final class Bidder {
     demand.needs = ResourceShares.of(offer.requirements(), attributes(readiness));
     demand.isRefused = false;
     heard(demand, offer.jobs());
-    boolean isAnswered = grantFree().contains(demand);
+    boolean isAnswered = reserveFreeSlots().contains(demand);
     if (demand.reserved == 0) {
       refuse(offer, refusal(offer, RefusalReason.BUSY, "every slot is taken"));
     } else if (!isAnswered) {
@@ -366,25 +366,25 @@ final class Bidder {
 
   // Slots
 
-  /** Grants the free slots to waiting jobs, and returns the demands that got a bid. */
-  Set<Demand> grantFree() {
+  /** Reserves the free slots for waiting jobs, and returns the demands that got a bid. */
+  Set<Demand> reserveFreeSlots() {
     holders.removeIf(each -> each.slots() == 0);
     forgetSilent();
     releaseUnused(
         waiting ->
             waiting.wantsSlot()
                 && freeSlots(waiting) < waiting.waiting + waiting.held - waiting.reserved);
-    Map<Demand, Integer> granted = new LinkedHashMap<>();
+    Map<Demand, Integer> reserved = new LinkedHashMap<>();
     for (Demand next = nextInTurn(); next != null; next = nextInTurn()) {
       reserve(next);
-      granted.merge(next, 1, Integer::sum);
+      reserved.merge(next, 1, Integer::sum);
     }
-    granted.forEach(
+    reserved.forEach(
         (demand, slots) -> {
           context.report(new WorkerReport.Reserved(demand.offer.id(), slots));
           bid(demand);
         });
-    return granted.keySet();
+    return reserved.keySet();
   }
 
   private void forgetSilent() {
@@ -525,7 +525,7 @@ final class Bidder {
   /** Frees the demand's reserved slots. The requester must send a new offer to get more. */
   private void release(Demand demand) {
     if (demand.reserved > 0) {
-      context.report(new WorkerReport.Released(demand.reserved));
+      context.report(new WorkerReport.Unused(demand.reserved));
     }
     for (; demand.reserved > 0; demand.reserved--) {
       capacity.free(demand.type());

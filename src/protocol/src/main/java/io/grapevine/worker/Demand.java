@@ -16,7 +16,7 @@ final class Demand {
   Readiness readiness;
   ResourceShares needs = new ResourceShares(Map.of());
 
-  /** Whether the latest offer was refused, so that no more slots are granted. */
+  /** Whether the latest offer was refused, so that no more slots are reserved. */
   boolean isRefused;
 
   /** The number of jobs waiting at the requester, according to its latest offer or award. */
@@ -33,7 +33,7 @@ final class Demand {
   /** The number of slots that are reserved and waiting for an award. */
   int reserved;
 
-  /** When the latest slot was granted or kept. */
+  /** When the latest slot was reserved or kept. */
   Instant reservedSince = Instant.EPOCH;
 
   /**

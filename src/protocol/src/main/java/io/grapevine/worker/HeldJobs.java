@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The prefetched jobs that wait at this worker for a slot, so that no slot is idle while its next
  * award is stored and sent. Their awards are confirmed, and their payloads are transferred as
- * usual. When a slot is granted to their requester, the oldest held job of that kind starts.
+ * usual. When a slot is reserved for their requester, the oldest held job of that kind starts.
  *
  * <p>A job that has waited much longer than expected is returned to its requester. This happens
  * when a job ahead of it turns out to be slow. The longer its payload took to transfer, the longer

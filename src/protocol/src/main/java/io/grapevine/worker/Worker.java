@@ -25,7 +25,7 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
 /**
- * The worker's side of the protocol: it grants slots to requesters, accepts awards, starts
+ * The worker's side of the protocol: it reserves slots for requesters, accepts awards, starts
  * handlers, and retains results until they are acknowledged. A job is normally sent only when a
  * slot is free, so just a few jobs wait here, as {@link HeldJobs}.
  *
@@ -93,7 +93,7 @@ public final class Worker {
       results.expire();
     }
     dispatch(event);
-    bidder.grantFree();
+    bidder.reserveFreeSlots();
     beginHeld();
     assert context.config.concurrency().keySet().stream().allMatch(this::isCountedRight)
         : context.capacity;

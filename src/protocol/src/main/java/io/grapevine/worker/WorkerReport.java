@@ -9,7 +9,7 @@ public sealed interface WorkerReport {
   record Reserved(long offer, int slots) implements WorkerReport {}
 
   /** Slots were reserved for a requester and not used. */
-  record Released(int slots) implements WorkerReport {}
+  record Unused(int slots) implements WorkerReport {}
 
   /** An offer was refused. */
   record Refused(long offer, RefusalReason reason) implements WorkerReport {}

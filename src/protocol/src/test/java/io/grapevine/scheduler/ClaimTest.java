@@ -47,7 +47,7 @@ class ClaimTest {
   @Test
   void jobOfAnotherRequesterChangesItsOwnerAndKeepsItsDeadline() {
     assertThat(claim(peer(7), true).award(FREE, stored(SAMPLE)))
-        .containsExactly(new JobEvent.Released(SAMPLE.id(), NOW, peer(7), START), firstAward(FREE));
+        .containsExactly(new JobEvent.Claimed(SAMPLE.id(), NOW, peer(7), START), firstAward(FREE));
   }
 
   @Test

@@ -104,7 +104,7 @@ class CreditTest {
   /** The credit of a worker with two slots, whose awards take 5 ms. */
   private static Credit credit(Duration runTime, long payloadSize, double transferSeconds) {
     Credit credit = new Credit();
-    credit.granted(2);
+    credit.setSlots(2);
     credit.confirmed(Duration.ofMillis(5));
     double seconds = 0.005 + transferSeconds + runTime.toNanos() / 1e9;
     for (int job = 0; job < 20; job++) {

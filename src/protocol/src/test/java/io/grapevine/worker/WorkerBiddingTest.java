@@ -82,7 +82,7 @@ class WorkerBiddingTest {
   void slotThatIsNotUsedInTimeIsFreed() {
     WorkerFixture fixture = WorkerFixture.withSlots(2).offer(2);
     assertThat(fixture.worker.nextDeadline()).contains(START.plus(fixture.config.reservation()));
-    assertThat(fixture.whenDue().reports()).containsExactly(new WorkerReport.Released(2));
+    assertThat(fixture.whenDue().reports()).containsExactly(new WorkerReport.Unused(2));
     assertThat(fixture.held()).isZero();
     assertThat(fixture.lines()).as("its requester has to ask again").isEmpty();
     assertThat(fixture.worker.nextDeadline()).isEmpty();

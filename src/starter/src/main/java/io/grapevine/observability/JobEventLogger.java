@@ -74,7 +74,7 @@ public final class JobEventLogger implements CoordinationListener {
       case JobEvent.Concluded concluded -> concluded(concluded);
       case JobEvent.Deferred _, JobEvent.FannedOut _ -> jobs.remove(event.job());
       case JobEvent.Resumed _,
-          JobEvent.Released _,
+          JobEvent.Claimed _,
           JobEvent.OfferAnnounced _,
           JobEvent.BidRefused _,
           JobEvent.ContactChanged _,

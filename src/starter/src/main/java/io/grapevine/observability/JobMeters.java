@@ -170,7 +170,7 @@ public final class JobMeters implements CoordinationListener {
       PeerId owner = submitted.requester();
       for (JobEvent event : history) {
         owner = event instanceof JobEvent.Resumed resumed ? resumed.requester() : owner;
-        owner = event instanceof JobEvent.Released released ? released.requester() : owner;
+        owner = event instanceof JobEvent.Claimed claim ? claim.requester() : owner;
       }
       JOBS_RESUMED.increment(registry, owner.equals(self) ? "own" : "other");
     }
@@ -207,7 +207,7 @@ public final class JobMeters implements CoordinationListener {
       case JobEvent.Concluded concluded -> concluded(concluded);
       case JobEvent.Deferred _, JobEvent.FannedOut _ -> jobs.remove(event.job());
       case JobEvent.Resumed _,
-          JobEvent.Released _,
+          JobEvent.Claimed _,
           JobEvent.OfferAnnounced _,
           JobEvent.ContactChanged _,
           JobEvent.ProgressReported _ -> {}
@@ -306,7 +306,7 @@ public final class JobMeters implements CoordinationListener {
   public void workerReport(WorkerReport report) {
     switch (report) {
       case WorkerReport.Reserved(long _, int slots) -> WORKER_RESERVATIONS.add(registry, slots);
-      case WorkerReport.Released(int slots) -> WORKER_RELEASES.add(registry, slots);
+      case WorkerReport.Unused(int slots) -> WORKER_RELEASES.add(registry, slots);
       case WorkerReport.Refused refused ->
           WORKER_REFUSALS.increment(registry, tag(refused.reason()));
       case WorkerReport.Skipped skipped -> WORKER_SKIPS.increment(registry, tag(skipped.why()));

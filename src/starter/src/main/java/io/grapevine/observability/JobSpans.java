@@ -41,7 +41,7 @@ final class JobSpans {
           JobEvent.Resumed _,
           JobEvent.OfferAnnounced _,
           JobEvent.BidRefused _,
-          JobEvent.Released _,
+          JobEvent.Claimed _,
           JobEvent.Deferred _,
           JobEvent.FannedOut _,
           JobEvent.ContactChanged _,

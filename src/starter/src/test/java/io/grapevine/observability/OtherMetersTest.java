@@ -32,7 +32,7 @@ class OtherMetersTest {
     Assignment assignment =
         new Assignment(Peers.SELF, new AttemptId(JobId.at(1, 2, 3), 1), ReservationId.NONE);
     meters.workerReport(new WorkerReport.Reserved(offer, 3));
-    meters.workerReport(new WorkerReport.Released(2));
+    meters.workerReport(new WorkerReport.Unused(2));
     meters.workerReport(new WorkerReport.Refused(offer, RefusalReason.BUSY));
     meters.workerReport(new WorkerReport.Skipped(offer, WorkerReport.SkipReason.NOT_SAMPLED));
     meters.workerReport(new WorkerReport.Declined(assignment, DeclineReason.NO_BID));

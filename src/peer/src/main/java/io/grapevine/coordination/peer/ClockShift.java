@@ -85,7 +85,7 @@ record ClockShift(Duration by) {
         it.worker(),
         it.reservation(),
         it.token(),
-        shift(it.slot()),
+        shift(it.origin()),
         shiftBids(it.bids()),
         it.held(),
         it.maxPayloadSize(),
@@ -123,8 +123,7 @@ record ClockShift(Duration by) {
     Instant at = shift(event.at());
     return switch (event) {
       case JobEvent.Submitted it -> shift(it);
-      case JobEvent.Released it ->
-          new JobEvent.Released(job, at, it.requester(), shift(it.dueAt()));
+      case JobEvent.Claimed it -> new JobEvent.Claimed(job, at, it.requester(), shift(it.dueAt()));
       case JobEvent.Deferred it -> new JobEvent.Deferred(job, at, shift(it.until()));
       case JobEvent.Resumed it -> new JobEvent.Resumed(job, at, it.requester());
       case JobEvent.OfferAnnounced it ->

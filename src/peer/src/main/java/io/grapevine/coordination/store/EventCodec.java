@@ -137,7 +137,7 @@ public final class EventCodec {
         .addMixIn(Receipt.class, Unsigned.class)
         .registerSubtypes(
             new NamedType(JobEvent.Submitted.class, "SUBMITTED"),
-            new NamedType(JobEvent.Released.class, "RELEASED"),
+            new NamedType(JobEvent.Claimed.class, "RELEASED"),
             new NamedType(JobEvent.Deferred.class, "DEFERRED"),
             new NamedType(JobEvent.FannedOut.class, "FANNED_OUT"),
             new NamedType(JobEvent.Resumed.class, "RESUMED"),

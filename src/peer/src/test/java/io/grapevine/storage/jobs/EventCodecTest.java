@@ -213,7 +213,7 @@ class EventCodecTest {
     all.addAll(StoredJobs.success(8, io.grapevine.testing.JobSamples.content("done")));
     all.add(StoredJobs.refused(9));
     all.add(new JobEvent.Submitted(job(7), START, scheduledSpec(), peer(1)));
-    all.add(new JobEvent.Released(job(7), START, peer(2), START));
+    all.add(new JobEvent.Claimed(job(7), START, peer(2), START));
     all.add(new JobEvent.Deferred(job(7), START, START.plusSeconds(30)));
     all.add(
         new JobEvent.ContactChanged(job(7), START.plusSeconds(30), ATTEMPT, Contact.SILENT, START));

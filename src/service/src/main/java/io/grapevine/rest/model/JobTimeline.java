@@ -79,7 +79,7 @@ public final class JobTimeline {
     switch (entry) {
       case JobEvent.Submitted it -> add(EventKind.SUBMITTED, at).peer("requester", it.requester());
       case JobEvent.Resumed it -> add(EventKind.RESUMED, at).peer("requester", it.requester());
-      case JobEvent.Released it -> add(EventKind.RELEASED, at).peer("requester", it.requester());
+      case JobEvent.Claimed it -> add(EventKind.RELEASED, at).peer("requester", it.requester());
       case JobEvent.Deferred it -> add(EventKind.DEFERRED, at).put("until", it.until());
       case JobEvent.OfferAnnounced it -> offer(it.offer(), at, it.recipients());
       case JobEvent.BidRefused it ->
