@@ -23,7 +23,7 @@ final class NonBlockingConsole {
     if (console != null) {
       AsyncAppender queue =
           new AsyncAppender() {
-            /** A warning about unwritten lines would go to the same output, and block the exit. */
+            // A warning about unwritten lines would go to the same output, and block the exit.
             @Override
             public void addWarn(String message) {}
           };
