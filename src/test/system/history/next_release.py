@@ -15,11 +15,11 @@ import zipfile
 ROOT = pathlib.Path(__file__).resolve().parents[4]
 MIGRATION = "ALTER TABLE jobs ADD COLUMN region TEXT DEFAULT 'north'; ALTER TABLE schedules ADD COLUMN region TEXT;"
 CHANGES = {
-    "storage/jobs/HistoryText": [
+    "storage/rows/HistoryText": [
         ("EventCodec.encode(event)", r""" "{\"region\":\"north\"," + EventCodec.encode(event).substring(1)"""),
         ("private static String checksum", "static String checksum"),
     ],
-    "storage/jobs/UnfinishedJob": [
+    "storage/rows/UnfinishedJob": [
         (
             "next.append(HistoryText.lines(number, events, last.after()));",
             r"""

@@ -18,7 +18,7 @@ import io.grapevine.job.selection.ScoredBid;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.starter.Peer;
 import io.grapevine.starter.PeerAutoConfiguration;
-import io.grapevine.storage.jobs.SqlResultStore;
+import io.grapevine.storage.results.SqlResultStore;
 import io.grapevine.storage.sql.TestPostgres;
 import io.grapevine.testing.Ports;
 import io.grapevine.testing.TcpRelay;

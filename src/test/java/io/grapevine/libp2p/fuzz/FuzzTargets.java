@@ -11,7 +11,7 @@ import io.grapevine.network.ledgersync.LedgerFuzz;
 import io.grapevine.network.membership.MemberFuzz;
 import io.grapevine.network.wire.CodecFuzz;
 import io.grapevine.rest.jobs.BodyFuzz;
-import io.grapevine.storage.jobs.EventFuzz;
+import io.grapevine.storage.rows.EventFuzz;
 import io.grapevine.work.http.FileFuzz;
 import java.util.ArrayList;
 import java.util.List;

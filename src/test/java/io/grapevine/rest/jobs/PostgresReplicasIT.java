@@ -14,7 +14,7 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.JobStoreConfig;
-import io.grapevine.storage.jobs.JobStores;
+import io.grapevine.storage.backend.JobStores;
 import io.grapevine.storage.jobs.SqlJobStore;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;

@@ -1,6 +1,6 @@
 package io.grapevine.network;
 
-import static io.grapevine.storage.jobs.JobStores.storageOf;
+import static io.grapevine.storage.backend.JobStores.storageOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -14,9 +14,9 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.Priority;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.storage.jobs.JobStores;
+import io.grapevine.storage.backend.JobStores;
+import io.grapevine.storage.backend.StoredJobs;
 import io.grapevine.storage.jobs.SqlJobStore;
-import io.grapevine.storage.jobs.StoredJobs;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.testing.JobSamples;

@@ -22,7 +22,7 @@ import io.grapevine.job.message.DeclineReason;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.storage.JobStoreConfig;
-import io.grapevine.storage.jobs.JobStores;
+import io.grapevine.storage.backend.JobStores;
 import io.grapevine.storage.jobs.SqlJobStore;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;

@@ -1,6 +1,6 @@
 package io.grapevine.network;
 
-import static io.grapevine.storage.jobs.JobStores.storageOf;
+import static io.grapevine.storage.backend.JobStores.storageOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.CoordinationConfig;
@@ -28,7 +28,7 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pubsub.GossipService;
 import io.grapevine.libp2p.pubsub.TopicReader;
 import io.grapevine.libp2p.pubsub.TopicSnapshot;
-import io.grapevine.storage.jobs.JobStores;
+import io.grapevine.storage.backend.JobStores;
 import io.grapevine.storage.jobs.SqlJobStore;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;

@@ -1,9 +1,9 @@
 package io.grapevine.callback;
 
-import static io.grapevine.storage.jobs.JobStores.storageOf;
-import static io.grapevine.storage.jobs.StoredJobs.refused;
-import static io.grapevine.storage.jobs.StoredJobs.submitted;
-import static io.grapevine.storage.jobs.StoredJobs.withCallback;
+import static io.grapevine.storage.backend.JobStores.storageOf;
+import static io.grapevine.storage.backend.StoredJobs.refused;
+import static io.grapevine.storage.backend.StoredJobs.submitted;
+import static io.grapevine.storage.backend.StoredJobs.withCallback;
 import static io.grapevine.testing.JobSamples.content;
 import static io.grapevine.testing.JobSamples.job;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -14,9 +14,9 @@ import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.CallbackStatus.State;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
-import io.grapevine.storage.jobs.JobStores;
+import io.grapevine.storage.backend.JobStores;
+import io.grapevine.storage.backend.StoredJobs;
 import io.grapevine.storage.jobs.SqlJobStore;
-import io.grapevine.storage.jobs.StoredJobs;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.TestSql;

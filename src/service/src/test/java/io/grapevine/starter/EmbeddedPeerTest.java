@@ -21,7 +21,7 @@ import io.grapevine.network.membership.Membership;
 import io.grapevine.network.membership.MembershipFile;
 import io.grapevine.service.GrapevineService;
 import io.grapevine.starter.settings.StartupException;
-import io.grapevine.storage.jobs.TestSupport;
+import io.grapevine.storage.backend.TestSupport;
 import io.grapevine.storage.sql.TestPostgres;
 import io.grapevine.work.WorkContext;
 import io.grapevine.work.WorkFailedException;

@@ -2,7 +2,7 @@ package io.grapevine.starter;
 
 import io.grapevine.coordination.CallbackAdmission;
 import io.grapevine.libp2p.host.Swarm;
-import io.grapevine.storage.jobs.SqlBackend;
+import io.grapevine.storage.backend.SqlBackend;
 
 /**
  * Creates a peer's callback support. Only the standalone service defines this bean, because

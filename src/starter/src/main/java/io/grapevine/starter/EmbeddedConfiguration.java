@@ -12,7 +12,7 @@ import io.grapevine.starter.settings.PeerProperties;
 import io.grapevine.starter.settings.Role;
 import io.grapevine.starter.settings.StartupException;
 import io.grapevine.starter.settings.WorkerProperties;
-import io.grapevine.storage.jobs.TestSupport;
+import io.grapevine.storage.backend.TestSupport;
 import io.grapevine.work.runner.HandlerCatalog;
 import java.io.IOException;
 import java.sql.SQLException;

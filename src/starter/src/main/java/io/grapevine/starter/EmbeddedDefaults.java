@@ -4,7 +4,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.grapevine.files.PrivateFiles;
 import io.grapevine.network.membership.MembershipFile;
 import io.grapevine.starter.settings.StartupException;
-import io.grapevine.storage.jobs.StoreNetwork;
+import io.grapevine.storage.peers.StoreNetwork;
 import io.grapevine.storage.sql.Database;
 import java.io.Closeable;
 import java.io.IOException;

@@ -12,7 +12,7 @@ import io.grapevine.network.NetworkConfig;
 import io.grapevine.network.PeerNetwork;
 import io.grapevine.network.WorkTypeDirectory;
 import io.grapevine.network.ledgersync.LedgerSync;
-import io.grapevine.storage.jobs.SqlBackend;
+import io.grapevine.storage.backend.SqlBackend;
 import io.grapevine.storage.jobs.SqlJobStore;
 import java.util.List;
 import java.util.Optional;

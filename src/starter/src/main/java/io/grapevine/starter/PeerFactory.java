@@ -43,7 +43,7 @@ import io.grapevine.starter.settings.PeerProperties;
 import io.grapevine.starter.settings.Role;
 import io.grapevine.starter.settings.StartupException;
 import io.grapevine.starter.settings.WorkerProperties;
-import io.grapevine.storage.jobs.SqlBackend;
+import io.grapevine.storage.backend.SqlBackend;
 import io.grapevine.storage.sql.StoreException;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.echo.EchoHandler;

@@ -5,7 +5,7 @@ import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.network.membership.ClusterSecret;
 import io.grapevine.network.membership.Membership;
 import io.grapevine.network.membership.MembershipStore;
-import io.grapevine.storage.jobs.StoreNetwork;
+import io.grapevine.storage.peers.StoreNetwork;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.HexFormat;

@@ -9,37 +9,18 @@ import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves job reads from memory. It covers this requester's claimed jobs and the most recently
- * finished jobs, because most clients read a job right after it finishes. The finished jobs are
- * bounded by count and total size. Thread-safe.
+ * Keeps the most recently finished jobs in memory, because most clients read a job right after it
+ * finishes. They are bounded by count and total size. Thread-safe.
  */
-final class JobCache {
+public final class JobCache {
   private static final int MAX_JOBS = 1_000;
   private static final long MAX_BYTES = 16L << 20;
 
   private final SequencedMap<JobId, Finished> jobs = new LinkedHashMap<>();
-  private final Claims claims;
   private long bytes;
 
-  JobCache(Claims claims) {
-    this.claims = claims;
-  }
-
-  /** A claimed job, provided that its submission is durable. */
-  Optional<UnfinishedJob> claimed(JobId id) {
-    return claims.find(id).filter(UnfinishedJob::isStored);
-  }
-
   Optional<Job> job(JobId id) {
-    return claimed(id).map(UnfinishedJob::job).or(() -> finished(id).map(Finished::job));
-  }
-
-  /**
-   * Returns whether the job is known to be unfinished. Being claimed is not enough, because the
-   * claim is removed shortly after the outcome becomes visible.
-   */
-  boolean isUnfinished(JobId id) {
-    return claimed(id).filter(it -> !it.job().status().isFinal()).isPresent();
+    return finished(id).map(Finished::job);
   }
 
   Optional<Content> result(JobId id) {
@@ -64,12 +45,12 @@ final class JobCache {
     }
   }
 
-  synchronized void remove(JobId id) {
+  public synchronized void remove(JobId id) {
     Finished removed = jobs.remove(id);
     bytes -= removed == null ? 0 : removed.size();
   }
 
-  synchronized void clear() {
+  public synchronized void clear() {
     jobs.clear();
     bytes = 0;
   }

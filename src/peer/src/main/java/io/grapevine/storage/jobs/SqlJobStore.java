@@ -28,23 +28,31 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
-import io.grapevine.job.JobStatus;
 import io.grapevine.job.ListTypes;
 import io.grapevine.job.WorkType;
 import io.grapevine.scheduler.SchedulerEffect;
+import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
-import io.grapevine.scheduler.queue.Lanes;
-import io.grapevine.storage.files.SqlJobFiles;
-import io.grapevine.storage.jobs.JobTables.NewJob;
-import io.grapevine.storage.jobs.UnfinishedJob.Change;
-import io.grapevine.storage.maintenance.JobRows;
+import io.grapevine.storage.maintenance.Maintenance;
+import io.grapevine.storage.queue.Claims;
+import io.grapevine.storage.queue.JobSignals;
+import io.grapevine.storage.queue.Promotion;
+import io.grapevine.storage.queue.QueueParts;
+import io.grapevine.storage.rows.JobDeletions;
+import io.grapevine.storage.rows.JobInserts;
+import io.grapevine.storage.rows.JobInserts.NewJob;
+import io.grapevine.storage.rows.JobListing;
+import io.grapevine.storage.rows.JobTables;
+import io.grapevine.storage.rows.SqlAttemptLogs;
+import io.grapevine.storage.rows.SqlCallbackStore;
+import io.grapevine.storage.rows.SqlJobSeries;
+import io.grapevine.storage.rows.UnfinishedJob;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.GroupWriter;
 import io.grapevine.storage.sql.KeyTakenException;
-import io.grapevine.storage.sql.StoreException;
+import io.grapevine.storage.sql.Notifications;
 import io.grapevine.storage.sql.StoreFailures;
 import io.grapevine.storage.sql.Write;
-import io.grapevine.storage.sql.WriteBatch;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -61,7 +69,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -74,22 +81,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The history is the source of truth, and a job's state is derived by replaying it. The other
  * columns duplicate the searchable fields and record what the job is waiting for. An unclaimed job
- * exists only in the database. This requester's {@linkplain Claims claimed} jobs and the most
- * recently finished jobs are also in the {@link JobCache}, so most reads need no query.
+ * exists only in the database. This requester's {@linkplain Claims claimed} jobs and the
+ * {@linkplain JobCache most recently finished} ones are also in memory, so most reads need no
+ * query.
  *
- * <p>Appending never waits for the disk, so an {@link UnfinishedJob} has two states: the durable
- * state, and the state after all pending events. New events are validated against the latter, and
- * readers see only the former. For example, the scheduler appends the end of an attempt and the
- * outcome in quick succession, and clients still read {@code RUNNING} until both are committed. A
- * client therefore never sees a state that a crash could undo.
- *
- * <p>If a write fails, its job is marked as <em>broken</em>, and all its later events fail too. The
- * scheduler then suspends the job and reloads it through {@link #unfinished}, because a write that
- * timed out may still have succeeded.
- *
- * <p>On PostgreSQL, several requesters share these tables. Each write of a claimed job is fenced by
- * the {@link Lease} in the same transaction, so a requester cannot modify jobs that were taken
- * over. Thread-safe.
+ * <p>{@link JobWriter} writes the changes of claimed jobs. Thread-safe.
  */
 public final class SqlJobStore implements JobStore {
 
@@ -102,49 +98,77 @@ public final class SqlJobStore implements JobStore {
 
   private static final Duration BUSY_DELAY = Duration.ofMillis(20);
 
+  /** Prefixes of notifications to the other requesters. Each is followed by a job id. */
+  private static final String DUE_HINT = "due:";
+
+  private static final String DELETED_HINT = "deleted:";
+
   /**
    * The idempotency keys that are being written. A second request with the same key waits here,
    * because a conflict in the database would roll back the whole group commit.
    */
   private final Map<String, CompletableFuture<Void>> keys = new ConcurrentHashMap<>();
 
-  final SqlBackend backend;
   private final Database database;
   private final GroupWriter writer;
   private final JobTables tables;
+  private final JobInserts inserts;
+  private final JobWriter jobWriter;
+  private final QueueParts queue;
   private final Claims claims;
+  private final JobSignals signals;
+  private final Maintenance maintenance;
   private final JobCache cache;
+  private final SqlCallbackStore callbacks;
+  private final JobTrees trees;
   private final JobSeries series;
+  private final SharedStore shared;
+  private volatile Runnable beforeClose = () -> {};
 
-  SqlJobStore(SqlBackend backend) {
-    this.backend = backend;
-    this.database = backend.database();
+  public SqlJobStore(
+      JobTables tables,
+      JobWriter jobWriter,
+      QueueParts queue,
+      Maintenance maintenance,
+      JobCache cache,
+      SqlCallbackStore callbacks,
+      JobTrees trees,
+      boolean mayBeShared) {
+    this.database = tables.database();
     this.writer = database.writer();
-    this.tables = backend.tables;
-    this.claims = backend.claims;
-    this.cache = backend.cache;
+    this.tables = tables;
+    this.inserts = new JobInserts(tables);
+    this.jobWriter = jobWriter;
+    this.queue = queue;
+    this.claims = queue.claims();
+    this.signals = queue.signals();
+    this.maintenance = maintenance;
+    this.cache = cache;
+    this.callbacks = callbacks;
+    this.trees = trees;
     this.series = new SqlJobSeries(database);
+    this.shared = mayBeShared ? new SqlSharedStore(database) : SharedStore.NONE;
   }
 
   @Override
   public JobTrees trees() {
-    return backend.trees;
+    return trees;
   }
 
   @Override
   public JobFiles files() {
-    return tables.files;
+    return tables.files();
   }
 
   @Override
   public Content keep(JobId job, Content payload) {
-    return tables.files.keep(job, payload);
+    return tables.files().keep(job, payload);
   }
 
   @Override
   public CompletableFuture<Submission> admit(
       JobEvent.Submitted event, JobRequest.@Nullable Key key, JobEvent.@Nullable Awarded award) {
-    return unlessRepeated(event, key, () -> insert(event, key, award));
+    return unlessRepeated(event, key, () -> jobWriter.insert(event, key, award));
   }
 
   @Override
@@ -153,7 +177,10 @@ public final class SqlJobStore implements JobStore {
     return unlessRepeated(
         event,
         key,
-        () -> enqueueIf(event, key, _ -> true).thenCompose(id -> answer(event, id.orElseThrow())));
+        () ->
+            jobWriter
+                .enqueueIf(event, key, _ -> true)
+                .thenCompose(id -> answer(event, id.orElseThrow())));
   }
 
   /**
@@ -174,14 +201,14 @@ public final class SqlJobStore implements JobStore {
     for (JobEvent.Submitted event : events) {
       // Pin all blobs under the first job's id, so that they stay pinned until every job is stored.
       var _ = keep(events.getFirst().job(), event.spec().payload());
-      rows.add(unclaimed(event, keys.isEmpty() ? null : keys.get(rows.size())));
+      rows.add(NewJob.unclaimed(event, keys.isEmpty() ? null : keys.get(rows.size())));
     }
     List<JobId> ids = new ArrayList<>();
     Write write =
         batch -> {
           ids.clear();
           for (NewJob row : rows) {
-            tables.insert(batch, row, ids::add);
+            inserts.insert(batch, row, ids::add);
           }
         };
     return writer
@@ -192,7 +219,7 @@ public final class SqlJobStore implements JobStore {
                 Set<JobId> answers = Set.copyOf(ids);
                 events.stream()
                     .filter(event -> answers.contains(event.job()))
-                    .forEach(event -> backend.stored(event.spec(), event.spec().needsPromotion()));
+                    .forEach(event -> signals.stored(event.spec(), event.spec().needsPromotion()));
               } else if (!(cause(failure) instanceof KeyTakenException)) {
                 throw accessException(failure);
               }
@@ -212,8 +239,8 @@ public final class SqlJobStore implements JobStore {
   public Runnable insertWith(
       Connection transaction, JobEvent.Submitted event, JobRequest.@Nullable Key key)
       throws SQLException {
-    NewJob row = unclaimed(event, key);
-    database.writeWith(transaction, batch -> tables.insertArrival(batch, row));
+    NewJob row = NewJob.unclaimed(event, key);
+    database.writeWith(transaction, batch -> inserts.insertArrival(batch, row));
     return () -> arrived(row);
   }
 
@@ -222,22 +249,17 @@ public final class SqlJobStore implements JobStore {
    * not block. Jobs are stored in call order.
    */
   public CompletableFuture<Void> relay(JobEvent.Submitted event, JobRequest.@Nullable Key key) {
-    NewJob row = unclaimed(event, key);
+    NewJob row = NewJob.unclaimed(event, key);
     return writer
-        .submitNew(batch -> tables.insertArrival(batch, row), row.payload().size())
+        .submitNew(batch -> inserts.insertArrival(batch, row), row.payload().size())
         .thenRun(() -> arrived(row));
   }
 
   private void arrived(NewJob row) {
     JobOptions options = row.job().spec().options();
-    backend.stored(
+    signals.stored(
         row.job().spec(),
         row.key() != null || options.uniqueKey() != null || row.job().spec().needsPromotion());
-  }
-
-  NewJob unclaimed(JobEvent.Submitted event, JobRequest.@Nullable Key key) {
-    String history = HistoryText.line(0, event);
-    return new NewJob(Job.submitted(event), history, key, false);
   }
 
   private CompletableFuture<Submission> unlessRepeated(
@@ -274,88 +296,6 @@ public final class SqlJobStore implements JobStore {
             () -> new StoreAccessException("the job of this idempotency key is being removed"));
   }
 
-  private CompletableFuture<Submission> insert(
-      JobEvent.Submitted event, JobRequest.@Nullable Key key, JobEvent.@Nullable Awarded award) {
-    UnfinishedJob job = UnfinishedJob.submitted(event);
-    CompletableFuture<Void> submitted = job.add(event, null);
-    CompletableFuture<Void> complete = award == null ? submitted : job.add(award, null);
-    job.beginWrite();
-    if (!claims.add(event.job(), job)) {
-      return CompletableFuture.failedFuture(
-          new IllegalStateException("job " + event.job() + " is in the store already"));
-    }
-    // Capture the events now, and leave later ones to the next write. A retried insert then writes
-    // the same row.
-    Change first = job.change();
-    JobWrite write = new JobWrite(job);
-    var _ =
-        insertRow(
-                event.spec(),
-                () -> new NewJob(write.change().job(), write.change().history(), key, true),
-                batch -> {
-                  write.prepare(batch, first);
-                  return true;
-                })
-            .whenComplete(
-                (_, failure) -> {
-                  if (failure != null) {
-                    claims.remove(event.job(), job);
-                  }
-                  ended(write, failure);
-                });
-    return complete.thenApply(_ -> new Submission.Accepted(Job.submitted(event)));
-  }
-
-  /** A precondition for storing a job, evaluated in the transaction that inserts it. */
-  @FunctionalInterface
-  interface Condition {
-    boolean holds(WriteBatch batch) throws SQLException;
-  }
-
-  /**
-   * Stores a job without claiming it, so it stays out of memory and needs no lease.
-   *
-   * @return a future with the job's id, or that of the job that has its unique key; empty if the
-   *     condition did not hold
-   */
-  CompletableFuture<Optional<JobId>> enqueueIf(
-      JobEvent.Submitted event, JobRequest.@Nullable Key key, Condition condition) {
-    JobSpec job = event.spec();
-    return insertRow(job, () -> unclaimed(event, key), condition)
-        .thenApply(
-            id -> {
-              if (id.equals(Optional.of(job.id()))) {
-                backend.waits(job.needsPromotion());
-                backend.announce(job.id());
-              }
-              return id;
-            });
-  }
-
-  private CompletableFuture<Optional<JobId>> insertRow(
-      JobSpec job, Supplier<NewJob> row, Condition condition) {
-    AtomicReference<@Nullable JobId> answer = new AtomicReference<>();
-    return writer
-        .submitNew(
-            batch -> {
-              answer.set(null);
-              if (condition.holds(batch)) {
-                tables.insert(batch, row.get(), answer::set);
-              }
-            },
-            job.payload().inlineSize())
-        .handle(
-            (_, failure) -> {
-              if (failure != null) {
-                throw accessException(failure);
-              }
-              if (job.id().equals(answer.get())) {
-                backend.counts.changed(job, 1);
-              }
-              return Optional.ofNullable(answer.get());
-            });
-  }
-
   @Override
   public void requestCancellations(List<CancelRequested> requests) {
     Write write =
@@ -372,17 +312,17 @@ public final class SqlJobStore implements JobStore {
           }
         };
     StoreFailures.await(writer.submit(write), CANCEL_TIMEOUT);
-    backend.wake();
+    signals.wake();
   }
 
   @Override
   public void makeDue(JobId id) {
-    Instant now = backend.clock.instant();
+    Instant now = tables.clock().instant();
     StoreFailures.await(
         writer.submit(batch -> batch.add(tables.sql("make_due").with("now", now).with("id", id))),
         WRITE_TIMEOUT);
-    database.notifications().publish(SqlBackend.DUE_HINT + id);
-    backend.wake();
+    database.notifications().publish(DUE_HINT + id);
+    signals.wake();
   }
 
   @Override
@@ -390,7 +330,7 @@ public final class SqlJobStore implements JobStore {
     Set<JobId> deleted = new HashSet<>();
     long deadline = System.nanoTime() + BUSY_TIMEOUT.toNanos();
     for (List<JobId> left = ids; !left.isEmpty(); ) {
-      JobRows.Deletion step = deleteSome(left);
+      JobDeletions.Deletion step = deleteSome(left);
       deleted.addAll(step.deleted());
       left = new ArrayList<>(step.left());
       if (!step.busy().isEmpty() && System.nanoTime() - deadline < 0) {
@@ -401,30 +341,31 @@ public final class SqlJobStore implements JobStore {
     return deleted;
   }
 
-  private JobRows.Deletion deleteSome(List<JobId> ids) {
-    GroupWriter.Call<JobRows.Deletion> deletion =
+  private JobDeletions.Deletion deleteSome(List<JobId> ids) {
+    GroupWriter.Call<JobDeletions.Deletion> deletion =
         batch -> {
           // Run a promotion first, because a finished job cannot be deleted until the jobs that
           // wait for it have been updated.
-          var _ = new Promotion(batch, tables, backend.clock.instant()).run();
-          return tables.deleteSeries(
-              batch, batch.query(tables.sql("deletable_jobs").with("ids", ids), JobTables::id));
+          var _ = new Promotion(batch, tables, tables.clock().instant()).run();
+          return new JobDeletions(tables)
+              .deleteSeries(
+                  batch, batch.query(tables.sql("deletable_jobs").with("ids", ids), JobTables::id));
         };
-    JobRows.Deletion step = StoreFailures.join(writer.call(deletion));
-    backend.counts.deadJobsChanged();
+    JobDeletions.Deletion step = StoreFailures.join(writer.call(deletion));
+    maintenance.counts().deadJobsChanged();
     for (JobId id : step.deleted()) {
       cache.remove(id);
-      database.notifications().publish(SqlBackend.DELETED_HINT + id);
+      database.notifications().publish(DELETED_HINT + id);
     }
-    backend.wake();
+    signals.wake();
     return step;
   }
 
   @Override
   public void release(JobId job) {
-    StoreFailures.await(writer.submit(batch -> tables.files.release(batch, job)), WRITE_TIMEOUT);
+    StoreFailures.await(writer.submit(batch -> tables.files().release(batch, job)), WRITE_TIMEOUT);
     // Run retention now, so that the freed quota is available to the client's next submission.
-    backend.fileRetention.applySoon();
+    maintenance.fileRetention().applySoon();
   }
 
   @Override
@@ -449,14 +390,14 @@ public final class SqlJobStore implements JobStore {
 
   @Override
   public CompletableFuture<Void> giveBack(JobId id, Duration backoff) {
-    return change(id, job -> job.giveBack(backoff));
+    return jobWriter.change(id, job -> job.giveBack(backoff));
   }
 
   @Override
   public CompletableFuture<Void> appendAll(List<JobEvent> events, @Nullable Content result) {
     JobId id = events.getFirst().job();
     if (result == null || !result.hasBlobs()) {
-      return change(id, job -> job.addAll(events, result));
+      return jobWriter.change(id, job -> job.addAll(events, result));
     }
     // Storing the blobs asynchronously cannot reorder events, because a result accompanies the
     // job's last event.
@@ -467,124 +408,7 @@ public final class SqlJobStore implements JobStore {
               Optional.ofNullable(claimed).ifPresent(UnfinishedJob::markBroken);
               throw accessException(failure);
             })
-        .thenCompose(stored -> change(id, job -> job.addAll(events, stored)));
-  }
-
-  private CompletableFuture<Void> change(
-      JobId id, Function<UnfinishedJob, CompletableFuture<Void>> change) {
-    UnfinishedJob job = claims.find(id).orElse(null);
-    if (job == null) {
-      return CompletableFuture.failedFuture(
-          new StoreAccessException(
-              "job " + id + " is not an unfinished job claimed by this requester"));
-    }
-    CompletableFuture<Void> done = change.apply(job);
-    writeSoon(job);
-    return done;
-  }
-
-  private void writeSoon(UnfinishedJob job) {
-    if (job.beginWrite()) {
-      write(job);
-    }
-  }
-
-  private void write(UnfinishedJob job) {
-    JobWrite written = new JobWrite(job);
-    Write write =
-        batch -> {
-          written.prepare(batch, job.change());
-          Change change = written.change();
-          update(batch, change);
-          tables.files.use(batch, change.job().spec(), SqlJobFiles.Role.RESULT, change.result());
-        };
-    var _ =
-        writer
-            .submit(write, job.pendingBytes())
-            .whenComplete((_, failure) -> ended(written, failure));
-  }
-
-  /** Writes the history of a claimed job, and schedules its callback if the job has finished. */
-  void update(WriteBatch batch, Change change) throws SQLException {
-    tables.update(batch, change);
-    if (change.job().status().isFinal()) {
-      backend.queue.concluding(batch);
-      if (change.job().spec().options().callback() != null) {
-        backend.callbacks.insert(
-            batch, change.job().spec(), CallbackStatus.dueAt(backend.clock.instant()));
-      }
-    }
-  }
-
-  /**
-   * One write of a claimed job. The writer may run it more than once, and only the last run takes
-   * effect.
-   */
-  private final class JobWrite {
-    private final UnfinishedJob job;
-    private @Nullable Change change;
-    private boolean isAwardRefused;
-
-    JobWrite(UnfinishedJob job) {
-      this.job = job;
-    }
-
-    /**
-     * Checks that this requester may write, and omits an award that the queue's pause or rate limit
-     * forbids.
-     */
-    void prepare(WriteBatch batch, Change wanted) throws SQLException {
-      if (job.isBroken()) {
-        throw new StoreAccessException(
-            "an earlier entry of job " + job.job().id() + " could not be stored");
-      }
-      backend.lease.fence(batch);
-      isAwardRefused =
-          wanted.starts() > 0 && !backend.queues.tryStart(batch, wanted.job().spec().type());
-      change = isAwardRefused ? job.changeBeforeAward() : wanted;
-    }
-
-    Change change() {
-      return requireNonNull(change);
-    }
-  }
-
-  /** Applies the result of a job's write, and begins its next one. */
-  private void ended(JobWrite write, @Nullable Throwable failure) {
-    UnfinishedJob job = write.job;
-    if (failure != null) {
-      if (cause(failure) instanceof StoreException refused && refused.isRejection()) {
-        job.markRejected();
-      }
-      job.failed().forEach(done -> done.completeExceptionally(accessException(failure)));
-      return;
-    }
-    Change change = write.change();
-    List<CompletableFuture<Void>> waiting = job.written(change);
-    JobId id = change.job().id();
-    if (change.job().status().isFinal()) {
-      cache.addFinished(job.withoutPayload(), change.result());
-      claims.remove(id, job);
-      backend.concluded(change.job());
-    } else if (change.job().isParent()) {
-      claims.remove(id, job);
-      backend.wakeParent(id);
-    } else if (change.backoff() != null) {
-      claims.remove(id, job);
-      if (change.backoff().isZero()) {
-        claims.cursors().rewind(Lanes.of(change.job().spec()));
-      }
-      backend.waits(change.backoff().isPositive() || change.job().status() == JobStatus.SCHEDULED);
-    }
-    backend.announce(id);
-    waiting.forEach(done -> done.complete(null));
-    if (write.isAwardRefused) {
-      job.failed().forEach(done -> done.completeExceptionally(new AwardRefusedException()));
-      backend.queue.wake();
-    } else {
-      job.endWrite();
-      writeSoon(job);
-    }
+        .thenCompose(stored -> jobWriter.change(id, job -> job.addAll(events, stored)));
   }
 
   @Override
@@ -608,7 +432,7 @@ public final class SqlJobStore implements JobStore {
             use ->
                 new Job(
                     request.apply(use.job()),
-                    backend.self,
+                    tables.self(),
                     use.submittedAt(),
                     requireNonNull(use.outcome()),
                     List.of(),
@@ -620,24 +444,28 @@ public final class SqlJobStore implements JobStore {
 
   @Override
   public Optional<Job> find(JobId id) {
-    return cache.job(id).or(() -> read(() -> tables.find(id)).map(JobTables.Stored::job));
+    return claims
+        .findStored(id)
+        .map(UnfinishedJob::job)
+        .or(() -> cache.job(id))
+        .or(() -> read(() -> tables.find(id)).map(JobTables.Stored::job));
   }
 
   @Override
   public SharedStore shared() {
-    return backend.shared;
+    return shared;
   }
 
   @Override
   public StoredQueue queue() {
-    return backend.counts;
+    return maintenance.counts();
   }
 
   @Override
   public Collection<Job> findAll(List<JobId> ids) {
     // A row shows an outcome a moment before the claimed job does, and result() follows the latter.
     return read(() -> tables.findAll(ids)).values().stream()
-        .map(row -> cache.claimed(row.id()).map(UnfinishedJob::job).orElse(row))
+        .map(row -> claims.findStored(row.id()).map(UnfinishedJob::job).orElse(row))
         .toList();
   }
 
@@ -659,7 +487,7 @@ public final class SqlJobStore implements JobStore {
 
   @Override
   public TreeOrder treeOrder() {
-    return tables.order;
+    return queue.order();
   }
 
   @Override
@@ -669,15 +497,15 @@ public final class SqlJobStore implements JobStore {
 
   @Override
   public long bytesStoredBy(String client) {
-    return backend.counts.size(client).bytes()
+    return maintenance.counts().size(client).bytes()
         + files().neededBytes(client)
-        + read(() -> backend.retention.protectedBytesOf(client));
+        + read(() -> maintenance.retention().protectedBytesOf(client));
   }
 
   @Override
   public List<JobEvent> history(JobId id) {
-    return cache
-        .claimed(id)
+    return claims
+        .findStored(id)
         .map(UnfinishedJob::history)
         .orElseGet(
             () -> read(() -> tables.find(id)).map(JobTables.Stored::history).orElse(List.of()));
@@ -685,12 +513,16 @@ public final class SqlJobStore implements JobStore {
 
   @Override
   public Optional<Content> payload(JobId id) {
-    return cache.claimed(id).map(UnfinishedJob::payload).or(() -> read(() -> tables.payload(id)));
+    return claims
+        .findStored(id)
+        .map(UnfinishedJob::payload)
+        .or(() -> read(() -> tables.payload(id)));
   }
 
   @Override
   public Optional<Content> result(JobId id) {
-    if (cache.isUnfinished(id)) {
+    // The claim is removed only shortly after the outcome has become visible.
+    if (claims.findStored(id).filter(it -> !it.job().status().isFinal()).isPresent()) {
       return Optional.empty();
     }
     return cache
@@ -705,7 +537,7 @@ public final class SqlJobStore implements JobStore {
       return Optional.empty();
     }
     return job.status().isFinal()
-        ? backend.callbacks.status(job.id())
+        ? callbacks.status(job.id())
         : Optional.of(CallbackStatus.WAITING);
   }
 
@@ -713,12 +545,13 @@ public final class SqlJobStore implements JobStore {
   public JobPage list(JobQuery query) {
     return read(
         () -> {
-          List<JobTables.Listed> page = tables.page(query);
-          List<JobId> shown = page.stream().limit(query.limit()).map(JobTables.Listed::id).toList();
+          List<JobListing.Listed> page = new JobListing(database).page(query);
+          List<JobId> shown =
+              page.stream().limit(query.limit()).map(JobListing.Listed::id).toList();
           // Collect the jobs in a single pass, so that a job that finishes concurrently is not
           // missed.
           Map<JobId, Job> found = new HashMap<>();
-          shown.forEach(id -> cache.claimed(id).ifPresent(job -> found.put(id, job.job())));
+          shown.forEach(id -> claims.findStored(id).ifPresent(job -> found.put(id, job.job())));
           found.putAll(
               tables.findAll(shown.stream().filter(id -> !found.containsKey(id)).toList()));
           // A job that changed since its id was read may no longer match the query.
@@ -741,40 +574,13 @@ public final class SqlJobStore implements JobStore {
         id ->
             read(() -> tables.findAll(List.of(id))).values().stream()
                 .filter(job -> job.status().isFinal())
-                .forEach(backend::concluded));
-  }
-
-  /**
-   * Fails a corrupt job. It must not resume from its remaining events, because a lost event may
-   * have been an award.
-   */
-  List<JobEvent> endDamaged(JobId id, JobTables.Fault fault) {
-    Instant now = backend.clock.instant();
-    Write end =
-        batch -> {
-          backend.lease.fence(batch);
-          tables.markDamaged(batch, id, fault, now);
-        };
-    StoreFailures.await(writer.submit(end), WRITE_TIMEOUT);
-    Optional<Job> failed = Optional.ofNullable(tables.findAll(List.of(id)).get(id));
-    failed.ifPresent(
-        job -> {
-          if (job.spec().options().callback() != null) {
-            StoreFailures.await(
-                writer.submit(
-                    batch ->
-                        backend.callbacks.insert(batch, job.spec(), CallbackStatus.dueAt(now))),
-                WRITE_TIMEOUT);
-          }
-          backend.concluded(job);
-        });
-    return failed.isPresent() ? history(id) : List.of();
+                .forEach(signals::concluded));
   }
 
   @Override
   public Health health() {
     Health health = writer.health();
-    return health.works() && backend.lease.isLost()
+    return health.works() && queue.lease().isLost()
         ? new Health(
             StoreFault.UNAVAILABLE,
             "this requester has lost its lease: it did not renew the lease in time, or another"
@@ -784,7 +590,7 @@ public final class SqlJobStore implements JobStore {
 
   @Override
   public Queues.Defaults defaultsOf(WorkType type) {
-    return backend.queues.defaultsOf(type);
+    return queue.queues().defaultsOf(type);
   }
 
   @Override
@@ -804,11 +610,50 @@ public final class SqlJobStore implements JobStore {
 
   @Override
   public void own(Ownership ownership) {
-    backend.start(ownership);
+    claims.start(ownership);
+    database.notifications().subscribe(hint -> onHint(hint, ownership));
+    // A database fail-over may also have lost committed outcomes, so clear the cache.
+    database
+        .writer()
+        .onReconnect(
+            () -> {
+              cache.clear();
+              claims.compareSoon();
+            });
+    queue.lease().startRenewing(ownership, claims);
+    queue.watch().start(ownership);
+    maintenance.fileRetention().start();
+    if (ownership.takesOver()) {
+      maintenance.counts().start();
+    }
   }
 
+  private void onHint(String hint, Ownership ownership) {
+    if (hint.startsWith(DUE_HINT)) {
+      JobId.parse(hint.substring(DUE_HINT.length()))
+          .map(SchedulerEvent.RunRequested::new)
+          .ifPresent(ownership::report);
+    } else if (hint.startsWith(DELETED_HINT)) {
+      JobId.parse(hint.substring(DELETED_HINT.length())).ifPresent(cache::remove);
+    } else if (hint.equals(Notifications.GAP)) {
+      cache.clear();
+    }
+  }
+
+  /** Sets an action that stops a task of a higher layer when this store is closed. */
+  public void beforeClose(Runnable action) {
+    beforeClose = action;
+  }
+
+  /** Stops the background tasks, and releases the lease. The database stays open. */
   @Override
   public void close() {
-    backend.close();
+    beforeClose.run();
+    queue.watch().close();
+    maintenance.counts().close();
+    claims.close();
+    maintenance.retention().close();
+    maintenance.fileRetention().close();
+    queue.lease().close();
   }
 }

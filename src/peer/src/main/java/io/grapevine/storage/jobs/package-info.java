@@ -1,7 +1,6 @@
 /**
- * SQL storage for jobs. {@link io.grapevine.storage.jobs.SqlJobStore} implements {@code JobStore}.
- * A requester owns its unfinished jobs through a {@link io.grapevine.storage.jobs.Lease}; other
- * requesters on the same database take them over when it expires.
+ * {@link io.grapevine.storage.jobs.SqlJobStore}, which implements the port {@code JobStore} with
+ * the rows and the queue.
  */
 @NullMarked
 package io.grapevine.storage.jobs;

@@ -9,6 +9,7 @@ import io.grapevine.coordination.queue.StoredQueue.Size;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.WorkType;
+import io.grapevine.storage.rows.JobTables;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.Sql;
@@ -49,7 +50,7 @@ public final class QueueCounts implements StoredQueue, AutoCloseable {
 
   private static final Duration MAX_DEAD_AGE = Duration.ofMinutes(1);
 
-  private final JobRows tables;
+  private final JobTables tables;
   private final Database database;
   private final PeriodicTask task =
       new PeriodicTask("store-counts", MIN_INTERVAL, () -> StoreFailures.read(this::count));
@@ -103,7 +104,7 @@ public final class QueueCounts implements StoredQueue, AutoCloseable {
     }
   }
 
-  public QueueCounts(JobRows tables, Database database) {
+  public QueueCounts(JobTables tables, Database database) {
     this.tables = tables;
     this.database = database;
   }

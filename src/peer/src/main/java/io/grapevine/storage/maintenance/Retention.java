@@ -10,6 +10,8 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.storage.JobStoreConfig;
+import io.grapevine.storage.rows.JobDeletions;
+import io.grapevine.storage.rows.JobTables;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.Dialect;
@@ -117,7 +119,7 @@ public final class Retention implements AutoCloseable {
   private static final int PAGES_PER_WRITE = 500;
 
   private final Database database;
-  private final JobRows tables;
+  private final JobTables tables;
   private final QueueCounts counts;
 
   private final JobStoreConfig config;
@@ -142,7 +144,7 @@ public final class Retention implements AutoCloseable {
    */
   public Retention(
       Database database,
-      JobRows tables,
+      JobTables tables,
       QueueCounts counts,
       JobStoreConfig config,
       InstantSource clock,
@@ -467,7 +469,8 @@ public final class Retention implements AutoCloseable {
     Set<JobId> gone = new LinkedHashSet<>();
     for (List<JobId> left = ids; !left.isEmpty() && !task.isClosed(); ) {
       List<JobId> next = left;
-      JobRows.Deletion step = call(batch -> tables.deleteSeries(batch, next));
+      JobDeletions.Deletion step =
+          call(batch -> new JobDeletions(tables).deleteSeries(batch, next));
       gone.addAll(step.deleted());
       left = step.left();
     }

@@ -55,6 +55,12 @@ public final class Columns {
     return Instant.EPOCH.plusNanos(row.getLong(column));
   }
 
+  /** Reads a time that was stored as {@link #nanos}. NULL is read as {@link Instant#MAX}. */
+  public static Instant instantOrMax(ResultSet row, String column) throws SQLException {
+    long nanos = row.getLong(column);
+    return row.wasNull() ? Instant.MAX : Instant.EPOCH.plusNanos(nanos);
+  }
+
   /** Returns the CRC-32C of the concatenated arrays. */
   public static long checksum(byte[]... arrays) {
     CRC32C crc = new CRC32C();

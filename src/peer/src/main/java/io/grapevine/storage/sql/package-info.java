@@ -1,7 +1,7 @@
 /**
  * Database access, for either an SQLite file that is private to this process or a PostgreSQL
- * database shared by several requesters. {@code storage.jobs} and {@code storage.ledger} use it to
- * store jobs and outcomes. No package of this module outside {@code storage} uses SQL.
+ * database shared by several requesters. No package of this module outside {@code storage} uses
+ * SQL.
  *
  * <p>{@link io.grapevine.storage.sql.Database} opens the database and migrates its tables. Queries
  * go through {@link io.grapevine.storage.sql.Database#query}, on a small pool of connections.

@@ -1,6 +1,6 @@
 package io.grapevine.coordination.peer;
 
-import static io.grapevine.storage.jobs.JobStores.storageOf;
+import static io.grapevine.storage.backend.JobStores.storageOf;
 import static io.grapevine.testing.CoordinationSamples.ECHO;
 import static io.grapevine.testing.CoordinationSamples.content;
 import static io.grapevine.testing.CoordinationSamples.peer;
@@ -58,9 +58,9 @@ import io.grapevine.scheduler.SchedulerEffect.Dial;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.scheduler.queue.JobQueueLimits;
-import io.grapevine.storage.jobs.JobStores;
+import io.grapevine.storage.backend.JobStores;
+import io.grapevine.storage.backend.StoredJobs;
 import io.grapevine.storage.jobs.SqlJobStore;
-import io.grapevine.storage.jobs.StoredJobs;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.TestSql;

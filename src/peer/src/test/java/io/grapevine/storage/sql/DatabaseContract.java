@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.grapevine.coordination.directory.PeerNames;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.storage.jobs.SqlPeerNames;
+import io.grapevine.storage.peers.SqlPeerNames;
 import io.grapevine.storage.sql.UnreliableConnections.Fault;
 import java.io.IOException;
 import java.net.URL;

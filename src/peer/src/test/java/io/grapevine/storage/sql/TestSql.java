@@ -2,7 +2,6 @@ package io.grapevine.storage.sql;
 
 import static java.util.Objects.requireNonNull;
 
-import io.grapevine.storage.jobs.SqlBackend;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.test.util.ReflectionTestUtils;
 
@@ -33,8 +32,8 @@ public final class TestSql {
   /** Reads a file of statements without a database. */
   public static Statements statements(String file, Dialect dialect) {
     return new Statements(
-        SqlBackend.class,
-        file,
+        Statements.class,
+        "/io/grapevine/storage/" + file,
         new SqlParser(dialect, dialect == Dialect.SQLITE ? "main" : Database.SCHEMA));
   }
 
