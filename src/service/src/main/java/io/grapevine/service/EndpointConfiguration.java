@@ -3,7 +3,7 @@ package io.grapevine.service;
 import io.grapevine.job.WorkType;
 import io.grapevine.service.settings.HttpProperties;
 import io.grapevine.service.settings.ProcessProperties;
-import io.grapevine.starter.HandlerSource;
+import io.grapevine.starter.handlers.HandlerSource;
 import io.grapevine.starter.settings.StartupException;
 import io.grapevine.work.DeclaredOptions;
 import io.grapevine.work.PythonTasks;

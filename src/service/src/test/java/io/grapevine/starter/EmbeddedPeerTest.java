@@ -20,6 +20,7 @@ import io.grapevine.membership.Rights;
 import io.grapevine.network.membership.Membership;
 import io.grapevine.network.membership.MembershipFile;
 import io.grapevine.service.GrapevineService;
+import io.grapevine.starter.handlers.ClientViews;
 import io.grapevine.starter.settings.StartupException;
 import io.grapevine.storage.backend.TestSupport;
 import io.grapevine.storage.sql.TestPostgres;

@@ -1,5 +1,6 @@
 package io.grapevine.starter;
 
+import io.grapevine.starter.handlers.PeerJobClient;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.springframework.boot.context.event.ApplicationReadyEvent;

@@ -1,10 +1,15 @@
 package io.grapevine.starter;
 
+import io.grapevine.client.GrapevineDataSource;
 import io.grapevine.client.JobClient;
 import io.grapevine.client.JobInterceptor;
 import io.grapevine.client.TestJobs;
 import io.grapevine.coordination.directory.PeerNames;
 import io.grapevine.job.Client;
+import io.grapevine.starter.handlers.FailureEvents;
+import io.grapevine.starter.handlers.JobLogAppender;
+import io.grapevine.starter.handlers.PeerJobClient;
+import io.grapevine.starter.payloads.Payloads;
 import io.grapevine.starter.settings.JobProperties;
 import io.grapevine.starter.settings.NetworkProperties;
 import io.grapevine.starter.settings.OutboxProperties;
@@ -12,6 +17,10 @@ import io.grapevine.starter.settings.PeerProperties;
 import io.grapevine.starter.settings.Role;
 import io.grapevine.starter.settings.StartupException;
 import io.grapevine.starter.settings.WorkerProperties;
+import io.grapevine.starter.transactions.DirectInsertion;
+import io.grapevine.starter.transactions.JobTransactions;
+import io.grapevine.starter.transactions.OutboxTable;
+import io.grapevine.starter.transactions.TransactionalOutbox;
 import io.grapevine.storage.backend.TestSupport;
 import io.grapevine.work.runner.HandlerCatalog;
 import java.io.IOException;
@@ -93,7 +102,9 @@ class EmbeddedConfiguration {
     Supplier<PeerJobClient.Parts> parts =
         () ->
             new PeerJobClient.Parts(
-                beans.getBean(Peer.class),
+                beans.getBean(Peer.class).coordination(),
+                beans.getBean(Peer.class).backend().queues(),
+                beans.getBean(Peer.class).schedules(),
                 Optional.ofNullable(beans.getBeanProvider(JobTransactions.class).getIfAvailable()),
                 beans.getBean(Payloads.class),
                 beans.getBean(HandlerCatalog.class),

@@ -83,7 +83,7 @@ final class EmbeddedDefaults implements Closeable {
 
   /**
    * @param dataSource the application's data source; null if it has none, or no primary one
-   * @param qualified the {@link GrapevineDataSource}; null if there is none
+   * @param qualified the {@code @GrapevineDataSource}; null if there is none
    */
   EmbeddedDefaults(
       Environment environment, @Nullable DataSource dataSource, @Nullable DataSource qualified)

@@ -1,5 +1,8 @@
 package io.grapevine.starter;
 
+import io.grapevine.starter.handlers.HandlerSource;
+import io.grapevine.starter.handlers.MethodHandler;
+import io.grapevine.starter.payloads.Payloads;
 import io.grapevine.starter.settings.PeerProperties;
 import io.grapevine.starter.settings.StartupException;
 import io.grapevine.work.WorkHandler;

@@ -5,6 +5,8 @@ import io.grapevine.coordination.queue.StoredQueue;
 import io.grapevine.coordination.schedule.Recurrence;
 import io.grapevine.coordination.schedule.Schedule;
 import io.grapevine.job.WorkType;
+import io.grapevine.starter.handlers.MethodHandler;
+import io.grapevine.starter.handlers.PeerJobClient;
 import io.grapevine.starter.settings.StartupException;
 import io.grapevine.storage.peers.StoreNetwork;
 import io.grapevine.storage.peers.StoreNetwork.Declaration;

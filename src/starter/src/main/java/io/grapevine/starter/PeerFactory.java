@@ -36,6 +36,7 @@ import io.grapevine.network.Topics;
 import io.grapevine.network.WorkTypeDirectory;
 import io.grapevine.network.ledgersync.LedgerSync;
 import io.grapevine.network.membership.Membership;
+import io.grapevine.starter.handlers.OptionWarnings;
 import io.grapevine.starter.settings.JobProperties;
 import io.grapevine.starter.settings.NetworkAccessProperties;
 import io.grapevine.starter.settings.NetworkProperties;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.grapevine.client.GrapevineDataSource;
 import io.grapevine.client.JobClient;
 import io.grapevine.client.JobHandler;
 import io.grapevine.client.JobId;

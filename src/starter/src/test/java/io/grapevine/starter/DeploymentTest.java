@@ -21,6 +21,7 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.membership.Rights;
 import io.grapevine.network.membership.Membership;
 import io.grapevine.starter.TestApplications.WithDatabase;
+import io.grapevine.starter.handlers.ClientViews;
 import io.grapevine.storage.backend.TestSupport;
 import io.grapevine.storage.sql.TestPostgres;
 import java.nio.file.Path;

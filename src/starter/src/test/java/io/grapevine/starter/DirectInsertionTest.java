@@ -12,6 +12,7 @@ import io.grapevine.client.JobHandler;
 import io.grapevine.client.JobId;
 import io.grapevine.client.JobStatus;
 import io.grapevine.starter.TestApplications.WithDatabase;
+import io.grapevine.starter.handlers.ClientViews;
 import io.grapevine.storage.sql.TestPostgres;
 import java.nio.file.Path;
 import java.util.List;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import io.grapevine.files.FileLayout;
 import io.grapevine.job.Content;
+import io.grapevine.starter.payloads.Payloads;
 import io.grapevine.testing.JobSamples;
 import java.math.BigDecimal;
 import java.nio.file.Path;

@@ -30,6 +30,8 @@ import io.grapevine.job.AttemptId;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.WorkType;
 import io.grapevine.starter.TestApplications.WithDatabase;
+import io.grapevine.starter.handlers.ClientViews;
+import io.grapevine.starter.handlers.PeerJobBuilder;
 import io.grapevine.starter.settings.WorkerProperties;
 import io.grapevine.testing.DocumentedCode;
 import jakarta.validation.Valid;

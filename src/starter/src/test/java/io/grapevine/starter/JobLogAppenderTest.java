@@ -15,6 +15,7 @@ import io.grapevine.client.JobContext;
 import io.grapevine.client.JobHandler;
 import io.grapevine.client.JobId;
 import io.grapevine.job.AttemptId;
+import io.grapevine.starter.handlers.ClientViews;
 import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.grapevine.starter;
 
-import static io.grapevine.starter.ClientViews.internal;
 import static io.grapevine.starter.TestApplications.PATIENCE;
+import static io.grapevine.starter.handlers.ClientViews.internal;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -17,6 +17,9 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.WorkType;
+import io.grapevine.starter.handlers.ClientViews;
+import io.grapevine.starter.transactions.OutboxTable;
+import io.grapevine.starter.transactions.TransactionalOutbox;
 import io.grapevine.storage.jobs.SqlJobStore;
 import io.grapevine.work.WorkResult;
 import java.nio.file.Files;

@@ -22,6 +22,7 @@ import io.grapevine.job.JobOptions;
 import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
+import io.grapevine.starter.handlers.ClientViews;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;

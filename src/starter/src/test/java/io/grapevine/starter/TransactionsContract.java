@@ -17,6 +17,7 @@ import io.grapevine.client.ScheduleInfo;
 import io.grapevine.coordination.queue.Queues;
 import io.grapevine.job.WorkType;
 import io.grapevine.starter.TestApplications.WithDatabase;
+import io.grapevine.starter.handlers.ClientViews;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

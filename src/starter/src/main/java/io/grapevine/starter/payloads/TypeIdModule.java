@@ -1,4 +1,4 @@
-package io.grapevine.starter;
+package io.grapevine.starter.payloads;
 
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.util.Iterator;

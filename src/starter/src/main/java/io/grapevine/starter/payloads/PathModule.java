@@ -1,4 +1,4 @@
-package io.grapevine.starter;
+package io.grapevine.starter.payloads;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNullElse;
@@ -53,7 +53,7 @@ import tools.jackson.databind.ser.std.StdScalarSerializer;
  * transferred with the value. Every write must pass a {@link Written} as a context attribute, and
  * every read an {@link Arrived}.
  */
-final class PathModule extends SimpleModule {
+public final class PathModule extends SimpleModule {
   /**
    * Stream types, which are rejected. Jackson would serialize only their name or nothing at all,
    * and on deserialization would open any file that a client specifies.
@@ -75,7 +75,7 @@ final class PathModule extends SimpleModule {
    * Collects the paths in a value during serialization. Each is written as a unique marker, because
    * a buffering generator does not know its position in the document.
    */
-  static final class Written {
+  public static final class Written {
     private final Map<String, Path> byMarker = new HashMap<>();
 
     Optional<Path> original(String marker) {
@@ -86,7 +86,7 @@ final class PathModule extends SimpleModule {
      * Rejects a result or child that contains a relative path. All jobs share the working
      * directory, so another job may have overwritten that file.
      */
-    void requireAbsolute() {
+    public void requireAbsolute() {
       for (Path path : byMarker.values()) {
         if (!path.isAbsolute()) {
           throw WorkException.permanent(
@@ -183,7 +183,7 @@ final class PathModule extends SimpleModule {
   /**
    * Throws an {@link IllegalArgumentException} with advice if this type is a stream or a resource.
    */
-  static void requireNoStream(Class<?> type) {
+  public static void requireNoStream(Class<?> type) {
     Assert.isTrue(
         STREAMS.stream().noneMatch(it -> it.isAssignableFrom(type)), () -> adviceFor(type));
   }
@@ -246,7 +246,7 @@ final class PathModule extends SimpleModule {
   }
 
   /** Whether values of this class are transferred as files. */
-  static boolean isFile(Class<?> type) {
+  public static boolean isFile(Class<?> type) {
     return Path.class.isAssignableFrom(type) || type == File.class;
   }
 }

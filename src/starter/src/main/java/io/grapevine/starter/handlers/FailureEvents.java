@@ -1,4 +1,4 @@
-package io.grapevine.starter;
+package io.grapevine.starter.handlers;
 
 import io.grapevine.client.JobFailedEvent;
 import io.grapevine.coordination.peer.PeerCoordination;
@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 import org.springframework.context.ApplicationContext;
 
 /** Publishes {@link JobFailedEvent}s on a dedicated thread, since listeners may block. */
-final class FailureEvents implements AutoCloseable {
+public final class FailureEvents implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(FailureEvents.class);
   private static final int MAX_WAITING = 10_000;
 
@@ -28,7 +28,7 @@ final class FailureEvents implements AutoCloseable {
           (_, _) -> LOG.warn("A JobFailedEvent was dropped because its listeners are too slow"));
   private final Runnable unwatch;
 
-  FailureEvents(PeerCoordination peer, ApplicationContext application) {
+  public FailureEvents(PeerCoordination peer, ApplicationContext application) {
     unwatch =
         peer.watchAll(
                 event -> {

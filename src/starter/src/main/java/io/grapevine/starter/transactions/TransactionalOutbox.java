@@ -1,4 +1,4 @@
-package io.grapevine.starter;
+package io.grapevine.starter.transactions;
 
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
@@ -10,8 +10,8 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.data.Bytes;
-import io.grapevine.starter.OutboxTable.Row;
 import io.grapevine.starter.settings.OutboxProperties;
+import io.grapevine.starter.transactions.OutboxTable.Row;
 import io.grapevine.storage.jobs.SqlJobStore;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -55,7 +55,7 @@ import org.springframework.util.function.SingletonSupplier;
  * the store. A job can run again only if it has no idempotency key and all instances stay down
  * until the store has deleted the finished job.
  */
-final class TransactionalOutbox extends JobTransactions implements SmartLifecycle {
+public final class TransactionalOutbox extends JobTransactions implements SmartLifecycle {
   private static final Logger LOG = LoggerFactory.getLogger(TransactionalOutbox.class);
   private static final Duration SWEEP_INTERVAL = Duration.ofSeconds(1);
 
@@ -95,7 +95,7 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
   /** Accessed only by the sweeper's thread. */
   private boolean hasSweepFailed;
 
-  TransactionalOutbox(
+  public TransactionalOutbox(
       DataSource dataSource,
       OutboxTable table,
       OutboxProperties properties,
@@ -173,7 +173,7 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
   }
 
   @Override
-  boolean isPending(JobId job) {
+  public boolean isPending(JobId job) {
     return super.isPending(job) || (missingTable.get().isEmpty() && isInTable(job));
   }
 
@@ -182,7 +182,7 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
   }
 
   @Override
-  void awaitArrival(JobId job) {
+  public void awaitArrival(JobId job) {
     CompletableFuture<Void> arrival = relaying.get(job);
     if (arrival != null) {
       awaitBriefly(arrival);
@@ -190,7 +190,7 @@ final class TransactionalOutbox extends JobTransactions implements SmartLifecycl
   }
 
   @Override
-  void awaitArrivals() {
+  public void awaitArrivals() {
     awaitBriefly(CompletableFuture.allOf(relaying.values().toArray(CompletableFuture<?>[]::new)));
   }
 

@@ -1,4 +1,4 @@
-package io.grapevine.starter;
+package io.grapevine.starter.handlers;
 
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
@@ -21,14 +21,14 @@ import org.slf4j.LoggerFactory;
  * of the application's own appender, so anything masked there is also masked here. If there is no
  * such appender, nothing is copied.
  */
-final class JobLogAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
+public final class JobLogAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
   private static final String NAME = "GRAPEVINE_JOB";
   private static final Pattern COLOUR = Pattern.compile("\\e\\[[0-9;]*m");
 
   /**
    * Installs the appender once per process. It is stateless, so all application contexts share it.
    */
-  static synchronized void install() {
+  public static synchronized void install() {
     if (LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME) instanceof Logger root
         && root.getAppender(NAME) == null) {
       JobLogAppender appender = new JobLogAppender();

@@ -1,4 +1,4 @@
-package io.grapevine.starter;
+package io.grapevine.starter.payloads;
 
 import com.fasterxml.jackson.annotation.JsonClassDescription;
 import com.fasterxml.jackson.annotation.JsonFormat;
@@ -40,7 +40,7 @@ import tools.jackson.databind.ser.BeanPropertyWriter;
  * generators. They are not used for validation. Schemas are derived from the mapper's serializers,
  * so they follow the application's naming strategy, modules and annotations.
  */
-final class TypeSchemas {
+public final class TypeSchemas {
   private static final Logger LOG = LoggerFactory.getLogger(TypeSchemas.class);
 
   /** Maximum nesting depth that a schema describes. Deeper values are unconstrained. */
@@ -135,7 +135,7 @@ final class TypeSchemas {
    * Returns a type's schema, including the constraints from the given annotations. Returns an empty
    * schema if generation fails, since a handler can run without one.
    */
-  ObjectNode of(JavaType type, Annotation... annotations) {
+  public ObjectNode of(JavaType type, Annotation... annotations) {
     try {
       ObjectNode schema = describe(type, Set.of());
       new SchemaAnnotations(annotations).addTo(schema);
@@ -147,7 +147,7 @@ final class TypeSchemas {
   }
 
   /** Returns the properties that are serialized for a type. */
-  List<BeanProperty> members(JavaType type) {
+  public List<BeanProperty> members(JavaType type) {
     return shapeOf(type).members;
   }
 

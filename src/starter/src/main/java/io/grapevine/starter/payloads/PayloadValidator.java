@@ -1,4 +1,4 @@
-package io.grapevine.starter;
+package io.grapevine.starter.payloads;
 
 import jakarta.validation.Constraint;
 import jakarta.validation.ConstraintViolation;
@@ -28,7 +28,7 @@ import tools.jackson.databind.JavaType;
  * Applies the application's Bean Validation to a handler's payload, as Spring MVC does for a
  * request body. This class can be loaded only if the application has the Jakarta Validation API.
  */
-final class PayloadValidator {
+public final class PayloadValidator {
   private static final Logger LOG = LoggerFactory.getLogger(PayloadValidator.class);
   private static final int MAX_SHOWN = 10;
 
@@ -63,7 +63,7 @@ final class PayloadValidator {
    * @param annotations the annotations on the payload parameter
    * @throws IllegalArgumentException if validation would fail for every job
    */
-  static @Nullable PayloadValidator of(
+  public static @Nullable PayloadValidator of(
       BeanFactory beans,
       Class<?> beanType,
       Method method,
@@ -120,7 +120,7 @@ final class PayloadValidator {
    *
    * @throws IllegalArgumentException if a constraint is violated; the message names the fields
    */
-  void check(@Nullable Object payload, Object bean, @Nullable Object[] arguments) {
+  public void check(@Nullable Object payload, Object bean, @Nullable Object[] arguments) {
     List<String> errors = new ArrayList<>();
     if (groups != null && payload == null) {
       errors.add("it must not be null");

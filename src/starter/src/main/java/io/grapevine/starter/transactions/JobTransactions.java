@@ -1,4 +1,4 @@
-package io.grapevine.starter;
+package io.grapevine.starter.transactions;
 
 import static java.util.Objects.requireNonNull;
 
@@ -41,7 +41,7 @@ import org.springframework.util.Assert;
  * <p>Cancellations and changes to schedules are only {@linkplain #defer deferred} in memory until
  * the commit. So a rollback discards them, but so does a crash right after the commit. Thread-safe.
  */
-abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutbox {
+public abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutbox {
   private static final Logger LOG = LoggerFactory.getLogger(JobTransactions.class);
 
   final DataSource dataSource;
@@ -66,10 +66,10 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
    *
    * @param target the job's id, or the schedule's name
    */
-  record Change(Operation operation, String target, Runnable action) {}
+  public record Change(Operation operation, String target, Runnable action) {}
 
   /** The calls that a transaction defers. */
-  enum Operation {
+  public enum Operation {
     CANCEL_JOB("cancel the job"),
     PUT_SCHEDULE("store the schedule"),
     PAUSE_SCHEDULE("pause or resume the schedule"),
@@ -109,7 +109,7 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
    * Submits a job in the caller's transaction, or immediately if no transaction includes the
    * application's database. Returns the same response as a direct submission to the peer.
    */
-  Submission submit(JobRequest request) {
+  public Submission submit(JobRequest request) {
     requireNoSuspendedCancellation(request);
     if (!isInTransaction()) {
       return submitImmediately(request);
@@ -127,7 +127,7 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
    * Refuses a unique key if a transaction around the caller's, as with {@code REQUIRES_NEW}, will
    * cancel a job. See {@link Exclusive}.
    */
-  void requireNoSuspendedCancellation(JobRequest request) {
+  public void requireNoSuspendedCancellation(JobRequest request) {
     Assert.state(
         request.options().uniqueKey() == null
             || !suspendedCancellations.containsValue(Thread.currentThread()),
@@ -140,7 +140,7 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
    * @throws IllegalStateException if it is a cancellation, and the transaction has used a unique
    *     key
    */
-  void defer(Change change) {
+  public void defer(Change change) {
     if (change.operation() == Operation.CANCEL_JOB) {
       transaction().use(Exclusive.CANCELLATION);
     }
@@ -150,7 +150,7 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
   /**
    * Whether a schedule will exist after the commit; empty if the transaction has not changed it.
    */
-  Optional<Boolean> scheduleExistsAfterCommit(String name) {
+  public Optional<Boolean> scheduleExistsAfterCommit(String name) {
     return transaction().changes.reversed().stream()
         .filter(it -> it.operation() != Operation.CANCEL_JOB && it.target().equals(name))
         .findFirst()
@@ -170,7 +170,7 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
   abstract void committed(List<Added> jobs);
 
   /** Whether a job is not in the store yet, but may still be committed or relayed to it. */
-  boolean isPending(JobId job) {
+  public boolean isPending(JobId job) {
     return open.containsKey(job);
   }
 
@@ -178,13 +178,13 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
    * Waits briefly if a committed job is being written to the store, so that its submitter can find
    * it.
    */
-  void awaitArrival(JobId job) {}
+  public void awaitArrival(JobId job) {}
 
   /** Waits like {@link #awaitArrival} for all jobs that have been committed so far. */
-  void awaitArrivals() {}
+  public void awaitArrivals() {}
 
   /** Whether the calling thread has submitted this job in a transaction that is still open. */
-  boolean awaitsCommitOfCaller(JobId job) {
+  public boolean awaitsCommitOfCaller(JobId job) {
     return Thread.currentThread().equals(open.get(job));
   }
 
@@ -212,7 +212,7 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
    * transaction as active during {@code afterCommit}, although a job submitted at that point would
    * never be committed.
    */
-  TransactionExecutionListener commitListener() {
+  public TransactionExecutionListener commitListener() {
     return new TransactionExecutionListener() {
       @Override
       public void beforeCommit(TransactionExecution execution) {
@@ -344,7 +344,7 @@ abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutb
    *
    * @throws IllegalStateException if that cannot be determined
    */
-  boolean isInTransaction() {
+  public boolean isInTransaction() {
     // After the commit, Spring clears the synchronization before it releases the connection.
     if (!TransactionSynchronizationManager.isActualTransactionActive()
         || !TransactionSynchronizationManager.isSynchronizationActive()

@@ -1,4 +1,4 @@
-package io.grapevine.starter;
+package io.grapevine.starter.handlers;
 
 import static java.util.Objects.requireNonNullElse;
 
@@ -18,12 +18,12 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /** Warns at startup about declared handler options that have no effect on this peer. */
-final class OptionWarnings {
+public final class OptionWarnings {
   private static final Logger LOG = LoggerFactory.getLogger(OptionWarnings.class);
 
   private OptionWarnings() {}
 
-  static void log(
+  public static void log(
       WorkHandler handler, boolean isRequester, boolean hasJoinedOthers, JobProperties limits) {
     if (!isRequester || hasJoinedOthers) {
       warnOfDefaults(handler);

@@ -1,4 +1,4 @@
-package io.grapevine.starter;
+package io.grapevine.starter.transactions;
 
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
@@ -19,11 +19,11 @@ import org.springframework.jdbc.core.JdbcTemplate;
  * application's PostgreSQL database. No step after the commit is essential: if this process dies at
  * that point, another requester finds the jobs within a second.
  */
-final class DirectInsertion extends JobTransactions {
+public final class DirectInsertion extends JobTransactions {
   private final SqlJobStore store;
   private final JdbcTemplate sql;
 
-  DirectInsertion(DataSource dataSource, PeerCoordination peer, SqlJobStore store) {
+  public DirectInsertion(DataSource dataSource, PeerCoordination peer, SqlJobStore store) {
     super(dataSource, peer);
     this.store = store;
     this.sql = new JdbcTemplate(dataSource);

@@ -1,4 +1,4 @@
-package io.grapevine.starter;
+package io.grapevine.starter.transactions;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -36,11 +36,11 @@ import tools.jackson.databind.json.JsonMapper;
  * The {@link TransactionalOutbox}'s table in the application's database. Every statement joins the
  * caller's transaction, and uses only SQL that all common databases support.
  */
-final class OutboxTable {
+public final class OutboxTable {
   private static final Logger LOG = LoggerFactory.getLogger(OutboxTable.class);
 
   /** Maximum number of ids per query or statement. */
-  static final int PAGE = 200;
+  public static final int PAGE = 200;
 
   private static final String NAME = "grapevine_outbox";
 
@@ -66,10 +66,8 @@ final class OutboxTable {
   private record Stored(
       int version, String submission, JobRequest.@Nullable Key key, @Nullable Boolean packed) {}
 
-  /**
-   * @param storeId the store's id; rows for other stores are ignored
-   */
-  OutboxTable(DataSource dataSource, String storeId) {
+  /** Ignores rows for other stores than the one with the given id. */
+  public OutboxTable(DataSource dataSource, String storeId) {
     JdbcTemplate template = new JdbcTemplate(dataSource);
     template.setMaxRows(PAGE);
     this.dataSource = dataSource;
@@ -126,7 +124,7 @@ final class OutboxTable {
     }
   }
 
-  void insert(JobEvent.Submitted entry, JobRequest.@Nullable Key key) {
+  public void insert(JobEvent.Submitted entry, JobRequest.@Nullable Key key) {
     String id = entry.job().toString();
     Content payload = entry.spec().payload();
     boolean hasFiles = !payload.files().isEmpty();
@@ -153,12 +151,12 @@ final class OutboxTable {
     return Digest.of((storeId + key).getBytes(UTF_8)).hex();
   }
 
-  Optional<Row> find(JobRequest.Key key) {
+  public Optional<Row> find(JobRequest.Key key) {
     return row("job_key", digest(key.value()));
   }
 
   /** Reads a single row, because each may hold a payload of 32 MiB. */
-  Optional<Row> find(JobId job) {
+  public Optional<Row> find(JobId job) {
     return row("id", job.toString());
   }
 
@@ -166,7 +164,7 @@ final class OutboxTable {
    * Returns up to {@link #PAGE} job ids after {@code last}, oldest first. Null returns the first
    * page.
    */
-  List<JobId> idsAfter(@Nullable JobId last) {
+  public List<JobId> idsAfter(@Nullable JobId last) {
     return sql.sql(
             "SELECT id FROM " + NAME + " WHERE store_id = :store AND id > :after ORDER BY id")
         .param("store", storeId)

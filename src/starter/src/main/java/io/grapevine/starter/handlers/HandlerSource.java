@@ -1,4 +1,4 @@
-package io.grapevine.starter;
+package io.grapevine.starter.handlers;
 
 import io.grapevine.work.WorkHandler;
 import java.util.List;

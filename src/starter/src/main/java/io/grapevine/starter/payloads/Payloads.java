@@ -1,4 +1,4 @@
-package io.grapevine.starter;
+package io.grapevine.starter.payloads;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -55,7 +55,7 @@ import tools.jackson.databind.util.RawValue;
  * including its modules and naming strategy. A job may stay queued across a deployment, so the copy
  * overrides any setting that would lose data or reject JSON written by an earlier version.
  */
-final class Payloads {
+public final class Payloads {
   private static final Set<String> BLANK = Set.of("", "0", "0.0", "false");
 
   private final JsonMapper json;
@@ -66,7 +66,7 @@ final class Payloads {
   private final TypeSchemas schemas;
   private final Map<JavaType, List<BeanProperty>> checkedMembers = new ConcurrentHashMap<>();
 
-  Payloads(JsonMapper application) {
+  public Payloads(JsonMapper application) {
     json =
         withoutView(application)
             .addModule(new PathModule())
@@ -111,19 +111,21 @@ final class Payloads {
     return hasView ? application.rebuild().defaultView(null) : application.rebuild();
   }
 
-  TypeSchemas schemas() {
+  public TypeSchemas schemas() {
     return schemas;
   }
 
-  JsonMapper json() {
+  public JsonMapper json() {
     return json;
   }
 
   /**
+   * Serializes a payload or a result.
+   *
    * @throws IllegalArgumentException if Jackson cannot serialize the value or finds no properties
    *     in it, or if one of its files cannot be read
    */
-  Content write(@Nullable Object value, PathModule.Written paths) {
+  public Content write(@Nullable Object value, PathModule.Written paths) {
     try {
       return content(
           write(value, json.writer(SerializationFeature.FAIL_ON_EMPTY_BEANS), paths), paths);
@@ -133,7 +135,7 @@ final class Payloads {
     }
   }
 
-  Content writeResult(@Nullable Object value) {
+  public Content writeResult(@Nullable Object value) {
     PathModule.Written paths = new PathModule.Written();
     byte[] text = write(value, json.writer(), paths);
     paths.requireAbsolute();
@@ -185,10 +187,10 @@ final class Payloads {
   }
 
   /**
-   * @throws IllegalArgumentException if an instance of a subclass would be deserialized as its base
-   *     class
+   * Throws an {@link IllegalArgumentException} if an instance of a subclass would be deserialized
+   * as its base class.
    */
-  void requireWhole(@Nullable Object value, JavaType declared) {
+  public void requireWhole(@Nullable Object value, JavaType declared) {
     requireWhole(value, declared, Collections.newSetFromMap(new IdentityHashMap<>()));
   }
 
@@ -249,9 +251,11 @@ final class Payloads {
   }
 
   /**
+   * Deserializes a payload or a result.
+   *
    * @throws IllegalArgumentException if the payload does not match the type, or would lose a value
    */
-  @Nullable Object read(Content payload, JavaType type, FilePlaces.Destination files) {
+  public @Nullable Object read(Content payload, JavaType type, FilePlaces.Destination files) {
     try {
       Object value = readValue(payload, type, files);
       Optional<String> lost = findLost(payload, value);
@@ -289,7 +293,7 @@ final class Payloads {
    * type is a path.
    */
   @SuppressWarnings("TypeParameterUnusedInFormals") // as in Jackson
-  <T> T readValue(Content content, JavaType type, FilePlaces.Destination files) {
+  public <T> T readValue(Content content, JavaType type, FilePlaces.Destination files) {
     boolean wantsFile = PathModule.isFile(type.getRawClass());
     Content value =
         wantsFile && content.files().isEmpty() && !content.isJson()

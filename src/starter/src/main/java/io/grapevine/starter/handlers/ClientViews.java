@@ -1,4 +1,4 @@
-package io.grapevine.starter;
+package io.grapevine.starter.handlers;
 
 import io.grapevine.client.BatchItemResult;
 import io.grapevine.client.JobContext;
@@ -20,6 +20,8 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.Job;
 import io.grapevine.job.Outcome;
+import io.grapevine.starter.payloads.PathModule;
+import io.grapevine.starter.payloads.Payloads;
 import io.grapevine.work.WorkContext;
 import io.grapevine.work.runner.CurrentJob;
 import java.io.IOException;
@@ -39,18 +41,18 @@ import org.springframework.core.ParameterizedTypeReference;
 import org.springframework.core.ResolvableType;
 
 /** Converts between the peer's internal types and those of the stable public API. */
-final class ClientViews {
+public final class ClientViews {
   private ClientViews() {}
 
-  static io.grapevine.job.JobId internal(JobId id) {
+  public static io.grapevine.job.JobId internal(JobId id) {
     return new io.grapevine.job.JobId(id.value());
   }
 
-  static JobId id(io.grapevine.job.JobId id) {
+  public static JobId id(io.grapevine.job.JobId id) {
     return new JobId(id.value());
   }
 
-  static JobStatus status(io.grapevine.job.JobStatus status) {
+  public static JobStatus status(io.grapevine.job.JobStatus status) {
     return switch (status) {
       case SOLICITING -> JobStatus.QUEUED;
       case DIALING -> JobStatus.RUNNING;
@@ -123,7 +125,7 @@ final class ClientViews {
       long skippedTurns)
       implements ScheduleInfo {}
 
-  record Result(JobId job, Content content, Payloads payloads) implements JobResult {
+  public record Result(JobId job, Content content, Payloads payloads) implements JobResult {
     @Override
     public String mediaType() {
       return content.mediaType();

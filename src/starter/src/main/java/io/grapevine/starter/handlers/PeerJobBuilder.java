@@ -1,4 +1,4 @@
-package io.grapevine.starter;
+package io.grapevine.starter.handlers;
 
 import io.grapevine.client.JobBuilder;
 import io.grapevine.client.JobBuilder.Comparison;
@@ -19,6 +19,7 @@ import io.grapevine.job.OptionRules;
 import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.starter.payloads.PathModule;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -33,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.Assert;
 
 /** Collects the options of a job for the {@link PeerJobClient}. */
-final class PeerJobBuilder implements JobBuilder {
+public final class PeerJobBuilder implements JobBuilder {
   private final PeerJobClient client;
   private final JobRequest defaults;
   private final JobOptionsBuilder options;
@@ -89,7 +90,7 @@ final class PeerJobBuilder implements JobBuilder {
         OptionRules.withDefaults(child.options(), client.declaredOptions(child.type())));
   }
 
-  JobRequest request() {
+  public JobRequest request() {
     options.labels(labels).requirements(new Requirements(hard, soft));
     options.after(after).afterAny(afterAny).workers(workers);
     return new JobRequest(

@@ -1,4 +1,4 @@
-package io.grapevine.starter;
+package io.grapevine.starter.payloads;
 
 import java.lang.annotation.Annotation;
 import java.math.BigDecimal;

@@ -1,4 +1,4 @@
-package io.grapevine.starter;
+package io.grapevine.starter.handlers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.grapevine.starter;
+package io.grapevine.starter.payloads;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.grapevine.starter;
+package io.grapevine.client;
 
 import java.lang.annotation.Documented;
 import java.lang.annotation.ElementType;

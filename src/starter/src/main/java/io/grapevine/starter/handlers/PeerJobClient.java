@@ -1,6 +1,6 @@
-package io.grapevine.starter;
+package io.grapevine.starter.handlers;
 
-import static io.grapevine.starter.ClientViews.internal;
+import static io.grapevine.starter.handlers.ClientViews.internal;
 import static java.util.Objects.requireNonNullElse;
 
 import io.grapevine.client.BatchItemResult;
@@ -41,9 +41,12 @@ import io.grapevine.job.JobOptions;
 import io.grapevine.job.ListTypes;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.WorkType;
-import io.grapevine.starter.JobTransactions.Change;
-import io.grapevine.starter.JobTransactions.Operation;
+import io.grapevine.starter.payloads.PathModule;
+import io.grapevine.starter.payloads.Payloads;
 import io.grapevine.starter.settings.JobProperties;
+import io.grapevine.starter.transactions.JobTransactions;
+import io.grapevine.starter.transactions.JobTransactions.Change;
+import io.grapevine.starter.transactions.JobTransactions.Operation;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.runner.CurrentJob;
 import io.grapevine.work.runner.HandlerCatalog;
@@ -69,7 +72,7 @@ import org.springframework.dao.DataAccessException;
 import org.springframework.util.Assert;
 
 /** The {@link JobClient} that calls the peer of this process directly. */
-final class PeerJobClient implements JobClient, SmartLifecycle {
+public final class PeerJobClient implements JobClient, SmartLifecycle {
   private static final int SCHEDULES_PER_PAGE = 100;
 
   /**
@@ -91,11 +94,15 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   private volatile boolean stopped;
 
   /**
+   * The client's dependencies.
+   *
    * @param transactions the support for the application's transactions, or empty if it has no
    *     database
    */
-  record Parts(
-      Peer peer,
+  public record Parts(
+      PeerCoordination coordination,
+      Queues queues,
+      ScheduleService schedules,
       Optional<JobTransactions> transactions,
       Payloads payloads,
       HandlerCatalog handlers,
@@ -103,13 +110,15 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
       List<JobInterceptor> interceptors) {}
 
   /**
+   * Creates a client.
+   *
    * @param parts a supplier of the dependencies, which are resolved on first use. The peer depends
    *     on its handlers, so a handler that submits jobs would otherwise be part of a dependency
    *     cycle
    * @param beforeWaiting a callback that runs before the application waits for a result
    * @param name the client name under which jobs are submitted
    */
-  PeerJobClient(Supplier<Parts> parts, Runnable beforeWaiting, String name) {
+  public PeerJobClient(Supplier<Parts> parts, Runnable beforeWaiting, String name) {
     this.parts = parts;
     this.beforeWaiting = beforeWaiting;
     this.name = name;
@@ -159,7 +168,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
     return written;
   }
 
-  String name() {
+  public String name() {
     return name;
   }
 
@@ -189,7 +198,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   }
 
   private PeerCoordination service() {
-    return parts.get().peer().coordination();
+    return parts.get().coordination();
   }
 
   /** Calls the store, and translates its internal exception to {@link JobStoreException}. */
@@ -560,7 +569,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   // Queues and schedules
 
   private Queues queues() {
-    return parts.get().peer().backend().queues();
+    return parts.get().queues();
   }
 
   @Override
@@ -584,10 +593,11 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   }
 
   private ScheduleService scheduling() {
-    return parts.get().peer().schedules();
+    return parts.get().schedules();
   }
 
-  void schedule(String schedule, Recurrence recurrence, JobRequest job, Schedule.Origin origin) {
+  public void schedule(
+      String schedule, Recurrence recurrence, JobRequest job, Schedule.Origin origin) {
     if (transaction().isPresent()) {
       callStore(() -> scheduling().refusal(schedule, job)).ifPresent(PeerJobClient::accepted);
     }
@@ -602,11 +612,11 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
         });
   }
 
-  boolean isOwn(Schedule schedule) {
+  public boolean isOwn(Schedule schedule) {
     return schedule.id().client().equals(name);
   }
 
-  Optional<Schedule> findSchedule(String schedule) {
+  public Optional<Schedule> findSchedule(String schedule) {
     return scheduling().find(new Schedule.Id(schedule, name));
   }
 
@@ -680,7 +690,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
     return !stopped;
   }
 
-  /** Stops directly after {@link PeerDrain}. */
+  /** Stops directly after {@code PeerDrain}. */
   @Override
   public int getPhase() {
     return DEFAULT_PHASE - 1;

@@ -1,4 +1,4 @@
-package io.grapevine.starter;
+package io.grapevine.starter.handlers;
 
 import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
@@ -23,6 +23,9 @@ import io.grapevine.job.FileEntry;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.OptionRules;
 import io.grapevine.job.WorkType;
+import io.grapevine.starter.payloads.PathModule;
+import io.grapevine.starter.payloads.PayloadValidator;
+import io.grapevine.starter.payloads.Payloads;
 import io.grapevine.starter.settings.JobProperties;
 import io.grapevine.starter.settings.StartupException;
 import io.grapevine.work.DeclaredOptions;
@@ -84,7 +87,7 @@ import tools.jackson.databind.JavaType;
  * Adapts a {@link JobHandler} method to a work handler. The bean is looked up for each job, so it
  * can depend on the peer without creating a dependency cycle.
  */
-final class MethodHandler implements WorkHandler {
+public final class MethodHandler implements WorkHandler {
 
   private static final Logger LOG = LoggerFactory.getLogger(MethodHandler.class);
 
@@ -196,7 +199,7 @@ final class MethodHandler implements WorkHandler {
    *
    * @throws StartupException if one of them cannot be a handler
    */
-  static List<MethodHandler> findAll(ConfigurableListableBeanFactory beans) {
+  public static List<MethodHandler> findAll(ConfigurableListableBeanFactory beans) {
     List<MethodHandler> handlers = new ArrayList<>();
     for (String name : beans.getBeanNamesForType(Object.class, true, false)) {
       Class<?> type =
@@ -285,7 +288,7 @@ final class MethodHandler implements WorkHandler {
     return text.isEmpty() ? null : DurationStyle.detectAndParse(text);
   }
 
-  Optional<Recurrence> schedule() {
+  public Optional<Recurrence> schedule() {
     return Optional.ofNullable(recurrence);
   }
 
