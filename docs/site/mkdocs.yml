@@ -124,6 +124,7 @@ nav:
       - troubleshooting.md
   - Develop:
       - develop/path-of-a-job.md
+      - develop/tables.md
       - develop/extending.md
       - develop/children.md
       - develop/files.md

@@ -14,12 +14,14 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import com.tngtech.archunit.lang.CompositeArchRule;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.core.ParameterizedTypeReference;
 
 /**
@@ -130,7 +132,8 @@ class PackageArrows {
                       "java..",
                       "org.jspecify..",
                       "com.fasterxml.jackson.annotation..")
-                  .or(type(ParameterizedTypeReference.class)));
+                  .or(type(ParameterizedTypeReference.class))
+                  .or(type(Qualifier.class)));
 
   /** The service is on its class path only while it is compiled. */
   @ArchTest
@@ -330,6 +333,40 @@ class PackageArrows {
           "org.slf4j");
 
   @ArchTest
+  static final ArchRule layersOfTheStoreUseOnlyThoseBelow =
+      layers(
+          "storage.sql",
+          "storage.files",
+          "storage.rows",
+          "storage.maintenance",
+          "storage.queue",
+          "storage.jobs",
+          "storage.parents",
+          "storage.schedules",
+          "storage.backend");
+
+  @ArchTest
+  static final ArchRule otherStoresUseNoLayerOfTheJobs =
+      noClasses()
+          .that()
+          .resideInAnyPackage(
+              named("storage.ledger"), named("storage.peers"), named("storage.results"))
+          .should()
+          .dependOnClassesThat(
+              resideInAPackage(BASE + "storage.*")
+                  .and(
+                      not(
+                          resideInAnyPackage(
+                              named("storage.sql"),
+                              named("storage.ledger"),
+                              named("storage.peers"),
+                              named("storage.results")))));
+
+  @ArchTest
+  static final ArchRule layersOfTheStarterUseOnlyThoseBelow =
+      layers("starter.payloads", "starter.transactions", "starter.handlers", "starter");
+
+  @ArchTest
   static final ArchRule storageHasJsonOnlyForTheStateOfParents =
       noClasses()
           .that()
@@ -362,6 +399,9 @@ class PackageArrows {
           .and()
           // These take Spring's token for a generic type.
           .haveNameNotMatching(".*[.]client[.](JobResult|BatchItemResult)")
+          .and()
+          // This is a qualifier of beans.
+          .doNotHaveSimpleName("GrapevineDataSource")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("org.springframework..");
@@ -421,6 +461,23 @@ class PackageArrows {
   private static String named(String name) {
     NAMED.add(BASE + name);
     return BASE + name + "..";
+  }
+
+  /** No package may use one that is listed after it. Subpackages do not count. */
+  private static ArchRule layers(String... fromTheBottom) {
+    List<String> all = Stream.of(fromTheBottom).map(name -> BASE + name).toList();
+    NAMED.addAll(all);
+    List<ArchRule> rules = new ArrayList<>();
+    for (int above = 1; above < all.size(); above++) {
+      rules.add(
+          noClasses()
+              .that()
+              .resideInAnyPackage(all.subList(0, above).toArray(String[]::new))
+              .should()
+              .dependOnClassesThat()
+              .resideInAPackage(all.get(above)));
+    }
+    return CompositeArchRule.of(rules);
   }
 
   private static String[] with(String[] some, String... more) {

@@ -18,7 +18,8 @@
  * of a table whose rows are small and are looked up by primary key. Never change an existing
  * migration. The database records the checksum of each applied script, and a peer refuses to start
  * if its own script differs. Timestamps are stored as integers. Use nanoseconds since 1970 for
- * those that are compared with a job's timestamps.
+ * those that are compared with a job's timestamps. List the table in {@code
+ * docs/develop/tables.md}.
  *
  * <p>A table that only another module uses belongs to that module, which has migrations of its own:
  * see {@link io.grapevine.storage.sql.Database#migrate}.
