@@ -65,16 +65,17 @@ class PackageArrows {
     "libp2p.host"
   };
 
-  @ArchTest static final ArchRule multiformatsStandOnTheJdkAlone = only("libp2p.multiformats");
+  @ArchTest static final ArchRule multiformatsDependOnlyOnTheJdk = only("libp2p.multiformats");
 
   @ArchTest
-  static final ArchRule wireSeesMultiformats =
+  static final ArchRule wireDependsOnlyOnMultiformatsAndProtobuf =
       only("libp2p.wire", "libp2p.multiformats", "com.google.protobuf");
 
-  @ArchTest static final ArchRule peerSeesMultiformats = only("libp2p.peer", "libp2p.multiformats");
+  @ArchTest
+  static final ArchRule peerDependsOnlyOnMultiformats = only("libp2p.peer", "libp2p.multiformats");
 
   @ArchTest
-  static final ArchRule identitySeesTheEncodings =
+  static final ArchRule identityDependsOnlyOnEncodingsPeerAndBouncyCastle =
       only(
           "libp2p.identity",
           "libp2p.multiformats",
@@ -83,41 +84,47 @@ class PackageArrows {
           "libp2p.peer",
           "org.bouncycastle");
 
-  @ArchTest static final ArchRule multistreamSeesValues = only("libp2p.multistream", VALUES);
+  @ArchTest
+  static final ArchRule multistreamDependsOnlyOnValueTypes = only("libp2p.multistream", VALUES);
 
   @ArchTest
-  static final ArchRule noiseSeesValues = only("libp2p.noise", with(VALUES, "org.bouncycastle"));
+  static final ArchRule noiseDependsOnlyOnValueTypesAndBouncyCastle =
+      only("libp2p.noise", with(VALUES, "org.bouncycastle"));
 
   @ArchTest
-  static final ArchRule pnetSeesValues = only("libp2p.pnet", with(VALUES, "org.bouncycastle"));
+  static final ArchRule pnetDependsOnlyOnValueTypesAndBouncyCastle =
+      only("libp2p.pnet", with(VALUES, "org.bouncycastle"));
 
-  @ArchTest static final ArchRule yamuxSeesValues = only("libp2p.yamux", VALUES);
+  @ArchTest static final ArchRule yamuxDependsOnlyOnValueTypes = only("libp2p.yamux", VALUES);
 
   @ArchTest
-  static final ArchRule resourcesSeePeers =
+  static final ArchRule resourcesDependOnlyOnPeerAndMultiformats =
       only("libp2p.resources", "libp2p.peer", "libp2p.multiformats");
 
-  @ArchTest static final ArchRule gossipSeesValues = only("libp2p.gossip", VALUES);
+  @ArchTest static final ArchRule gossipDependsOnlyOnValueTypes = only("libp2p.gossip", VALUES);
 
   @ArchTest
-  static final ArchRule transportSeesTheCoresOfAConnection =
+  static final ArchRule transportDependsOnlyOnTheConnectionStack =
       only("libp2p.transport", with(STACK, "org.slf4j", "com.sun.management"));
 
   @ArchTest
-  static final ArchRule hostSeesTheStackBelow = only("libp2p.host", with(STACK, "org.slf4j"));
+  static final ArchRule hostDependsOnlyOnTheConnectionStack =
+      only("libp2p.host", with(STACK, "org.slf4j"));
 
   @ArchTest
-  static final ArchRule discoverySeesTheHost =
+  static final ArchRule discoveryDependsOnlyOnTheConnectionStackAndDnsLibraries =
       only("libp2p.discovery", with(STACK, "org.slf4j", "javax.jmdns", "javax.naming"));
 
   @ArchTest
-  static final ArchRule pubsubSeesHostAndGossip =
+  static final ArchRule pubsubDependsOnlyOnTheConnectionStackAndGossip =
       only("libp2p.pubsub", with(STACK, "libp2p.gossip", "org.slf4j"));
 
-  @ArchTest static final ArchRule limitsStandOnTheJdkAlone = only("limits");
-  @ArchTest static final ArchRule osStandsOnTheJdkAlone = only("os");
+  @ArchTest static final ArchRule limitsDependOnlyOnTheJdk = only("limits");
+  @ArchTest static final ArchRule osDependsOnlyOnTheJdk = only("os");
 
-  @ArchTest static final ArchRule jobSeesPeer = only("job", "libp2p.peer", "tools.jackson.core");
+  @ArchTest
+  static final ArchRule jobDependsOnlyOnPeerAndJacksonCore =
+      only("job", "libp2p.peer", "tools.jackson.core");
 
   /** Applications compile against this package, so all that it mentions has to stay as it is. */
   @ArchTest
@@ -137,11 +144,11 @@ class PackageArrows {
 
   /** The service is on its class path only while it is compiled. */
   @ArchTest
-  static final ArchRule dashboardSeesOnlyTheSettingsAndFiles =
+  static final ArchRule dashboardDependsOnlyOnSettingsFilesAndSpring =
       only("dashboard", "starter.settings", "files", "org.springframework");
 
   @ArchTest
-  static final ArchRule filesSeeJobAndWorker =
+  static final ArchRule filesDependOnlyOnJobWorkerPeerAndIdentity =
       only(
           "files",
           "job",
@@ -151,14 +158,17 @@ class PackageArrows {
           SPRING_UTILITIES,
           "org.slf4j");
 
-  @ArchTest static final ArchRule ledgerSeesJob = only("ledger", "job", "libp2p.peer");
-
-  @ArchTest static final ArchRule schedulerSeesJob = only("scheduler", "job", "libp2p.peer");
-
-  @ArchTest static final ArchRule workerSeesJob = only("worker", "job", "libp2p.peer");
+  @ArchTest
+  static final ArchRule ledgerDependsOnlyOnJobAndPeer = only("ledger", "job", "libp2p.peer");
 
   @ArchTest
-  static final ArchRule coordinationSeesTheCores =
+  static final ArchRule schedulerDependsOnlyOnJobAndPeer = only("scheduler", "job", "libp2p.peer");
+
+  @ArchTest
+  static final ArchRule workerDependsOnlyOnJobAndPeer = only("worker", "job", "libp2p.peer");
+
+  @ArchTest
+  static final ArchRule coordinationDependsOnlyOnTheCorePackagesAndTheWorkApi =
       only(
           "coordination",
           WORK,
@@ -226,7 +236,7 @@ class PackageArrows {
               "org.slf4j"));
 
   @ArchTest
-  static final ArchRule membershipSeesKeys =
+  static final ArchRule membershipDependsOnlyOnJobAndLibp2pKeyTypes =
       only(
           "membership",
           "job",
@@ -236,7 +246,7 @@ class PackageArrows {
           "libp2p.multiformats");
 
   @ArchTest
-  static final ArchRule interfaceOfWorkTypesSeesJobAndFiles =
+  static final ArchRule workApiDependsOnlyOnJobFilesAndPeer =
       classes()
           .that()
           .resideInAPackage(WORK)
@@ -266,10 +276,11 @@ class PackageArrows {
           SPRING_UTILITIES,
           "org.slf4j");
 
-  @ArchTest static final ArchRule echoSeesTheInterface = only("work.echo", WORK, "job");
+  @ArchTest
+  static final ArchRule echoHandlerDependsOnlyOnTheWorkApiAndJob = only("work.echo", WORK, "job");
 
   @ArchTest
-  static final ArchRule httpSeesTheInterface =
+  static final ArchRule httpHandlerDependsOnlyOnTheWorkApiCoordinationAndHttpLibraries =
       only(
           "work.http",
           with(
@@ -294,7 +305,7 @@ class PackageArrows {
               named("rest"), named("service"), named("callback"), named("work.command"));
 
   @ArchTest
-  static final ArchRule commandSeesTheInterface =
+  static final ArchRule commandHandlerDependsOnlyOnTheWorkApiJobAndCoordination =
       only(
           "work.command",
           WORK,
@@ -305,7 +316,7 @@ class PackageArrows {
           SPRING_UTILITIES);
 
   @ArchTest
-  static final ArchRule callbacksSeeTheirPortsAndTheHttpClient =
+  static final ArchRule callbacksDependOnlyOnCoordinationAndTheHttpClient =
       only("callback", with(HTTP_WORK, "coordination", "com.standardwebhooks"));
 
   @ArchTest

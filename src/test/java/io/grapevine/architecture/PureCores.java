@@ -44,7 +44,7 @@ class PureCores {
   static final ArchRule coresReadNoClock = noCore().should().callMethod(Instant.class, "now");
 
   @ArchTest
-  static final ArchRule coresAskNoSystemTime =
+  static final ArchRule coresDoNotReadTheSystemTime =
       noCore()
           .should()
           .callMethod(System.class, "nanoTime")
@@ -54,7 +54,7 @@ class PureCores {
           .dependOnClassesThat(assignableTo(Clock.class));
 
   @ArchTest
-  static final ArchRule coresDrawNoChanceOfTheirOwn =
+  static final ArchRule coresCreateNoRandomSourceOfTheirOwn =
       noCore()
           .should()
           .callConstructor(Random.class)

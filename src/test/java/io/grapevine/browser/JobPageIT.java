@@ -149,7 +149,7 @@ class JobPageIT extends PageFixture {
   }
 
   @Test
-  void jobRunsAgainChangedOrNot() {
+  void copyOfAJobCanBeSubmittedWithOrWithoutEdits() {
     openForm("echo");
     browser.fill("More", "{\"title\":\"first\",\"seed\":12345678901234567890}");
     browser.click("Options");

@@ -458,7 +458,7 @@ class PageIT extends PageFixture {
   }
 
   @Test
-  void listThatWasOvertakenIsIgnored() {
+  void outdatedListResponseIsIgnored() {
     gate = new CountDownLatch(1);
     browser.open(page("laptop") + "#/jobs?type=summarise");
     submit("summarise");

@@ -26,7 +26,7 @@ class PageListsIT extends PageFixture {
   private static final Content RESULT = Content.of("text/plain", new byte[1]);
 
   @Test
-  void machineThatIsOffStaysButIsNoWorker() {
+  void offlineMachineStaysOnThePageButIsNotListedAsAWorker() {
     start("cellar", 0, "requester,worker");
     browser.open(page("laptop"));
     await()

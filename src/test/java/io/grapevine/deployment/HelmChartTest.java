@@ -111,7 +111,7 @@ class HelmChartTest {
 
   @ParameterizedTest
   @MethodSource("ciValues")
-  void chartRendersWith(Path values) {
+  void chartPassesLintAndRendersWithEachValuesFile(Path values) {
     Helm.Run lint =
         helm.run(
             "lint", "--strict", Helm.IMAGE, Helm.CHART.toString(), "--values", values.toString());
@@ -321,7 +321,7 @@ class HelmChartTest {
   }
 
   @Test
-  void commonLabelsGiveWayToOtherLabels() {
+  void commonLabelsAreOverriddenByMoreSpecificLabels() {
     JsonNode labels =
         requester(
                 "commonLabels.app\\.kubernetes\\.io/name=other",
@@ -384,7 +384,7 @@ class HelmChartTest {
   }
 
   @Test
-  void defaultFormIsOneRequesterWithAVolumeAndTwoWorkersWithout() {
+  void defaultReleaseHasOneRequesterWithAVolumeAndTwoWorkersWithoutOne() {
     List<JsonNode> objects = helm.render();
     JsonNode requester = one(objects, "StatefulSet");
     JsonNode workers = one(objects, "Deployment");
@@ -792,7 +792,7 @@ class HelmChartTest {
   }
 
   @Test
-  void memoryLimitHasRoomForTheRestOfJava() throws IOException {
+  void memoryLimitLeavesEnoughNonHeapMemory() throws IOException {
     int heapPercent = Integer.parseInt(first("MaxRAMPercentage=(\\d+)", "Dockerfile"));
 
     // What values.yaml promises for the smallest limit.

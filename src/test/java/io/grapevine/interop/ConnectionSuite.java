@@ -85,7 +85,7 @@ abstract class ConnectionSuite extends InteropSuite {
   }
 
   @Test
-  void ourGoodbyeEndsTheConnectionInOrder() throws IOException {
+  void localDisconnectClosesTheConnectionGracefully() throws IOException {
     OwnPeer own = ownDialled();
     own.host().disconnect(foreign().id());
     foreign().awaitEvent("disconnected", Map.of("peerId", own.id().toString()), LIMIT);
@@ -94,7 +94,7 @@ abstract class ConnectionSuite extends InteropSuite {
   }
 
   @Test
-  void theirGoodbyeEndsTheConnectionInOrder() throws IOException {
+  void remoteDisconnectClosesTheConnectionGracefully() throws IOException {
     OwnPeer own = ownListening();
     foreign().command("hangUp", own.id(), Map.of());
     await().atMost(LIMIT).until(() -> !own.host().isConnected(foreign().id()));

@@ -140,7 +140,7 @@ class JobEndIT {
   }
 
   @Test
-  void readThatWaitsInVainIsAnsweredAsUsualAndAStrangerDoesNotWait() throws Exception {
+  void readWhoseWaitExpiresGetsTheUsualResponseAndAnotherClientDoesNotWait() throws Exception {
     String id = id(post("first", "jobs", "{" + STUCK + "}"));
 
     var ofOwner = send(to("first", "jobs/" + id + "/result", "ann").header("Prefer", "wait=1"));

@@ -137,7 +137,8 @@ class WhoMayIT {
 
   @ParameterizedTest(name = "{0}: {1}: {2}")
   @MethodSource("cells")
-  void cellOfTheTableIsTrue(String column, String action, String cell) {
+  void documentedPermissionTableMatchesTheActualAccessRules(
+      String column, String action, String cell) {
     assertThat(cell).matches("(yes|no)¹?");
     assertThat(attempts(action, user(column))).containsOnly(cell.startsWith("yes"));
   }
@@ -271,7 +272,7 @@ class WhoMayIT {
   }
 
   @Test
-  void strangerCannotTellAJobOfAnotherPeerFromNone() {
+  void unauthenticatedClientCannotTellWhetherAJobExists() {
     String none = JobId.at(1, 2, 3).toString();
     User stranger = new User(nas, key("guess"));
 

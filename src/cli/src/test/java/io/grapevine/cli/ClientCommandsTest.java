@@ -66,7 +66,7 @@ class ClientCommandsTest {
   }
 
   @Test
-  void localKeyIsNeverSentAndTheTokenOnlyWhileItsPeerHasThePort() throws Exception {
+  void localKeyIsNeverSentAndTheLocalTokenIsSentOnlyWhileItsPeerRuns() throws Exception {
     members();
     try (var _ = AddressFile.publish(keysIn("a"), url, "token")) {
       user.run("members");
@@ -80,7 +80,8 @@ class ClientCommandsTest {
   }
 
   @Test
-  void peerOfThisFolderComesBeforeTheOneStartedLastEvenIfItIsOff() throws Exception {
+  void commandPrefersThePeerOfTheCurrentFolderToTheLastStartedOneEvenIfItIsStopped()
+      throws Exception {
     members();
     user.environment.remove("GRAPEVINE_URL");
     try (var _ = AddressFile.publish(keysIn("a"), url, "token")) {
@@ -124,7 +125,7 @@ class ClientCommandsTest {
   }
 
   @Test
-  void memberCannotEscapeItsRemovalByAnotherOneThatIsNamedAfterItsId() {
+  void removeMatchesAPeerIdBeforeAMemberNameThatEqualsIt() {
     members(Map.of("peerId", EVIL, "name", SECOND), Map.of("peerId", SECOND, "name", EVIL));
 
     assertThat(user.run("remove", EVIL)).isZero();
@@ -182,7 +183,7 @@ class ClientCommandsTest {
     "allow box render, false, may not split jobs",
     "allow box --children render, true, payloads of its choice"
   })
-  void rightToChildrenIsSentAndExplained(String command, boolean isGiven, String note)
+  void permissionToCreateChildJobsIsSentAndExplained(String command, boolean isGiven, String note)
       throws Exception {
     var box = Map.of("peerId", SECOND, "name", "box");
     answer(200, Map.of("line", invitation("/ip4/8.8.8.8"), "items", List.of(box)));
@@ -194,7 +195,7 @@ class ClientCommandsTest {
   }
 
   @Test
-  void membersNamesTheRightToChildren() {
+  void membersCommandShowsWhichWorkersMayCreateChildJobs() {
     members(Map.of("types", List.of("scan"), "children", true), Map.of("types", List.of("merge")));
 
     assertThat(run("members")).isZero();
@@ -409,8 +410,7 @@ class ClientCommandsTest {
 
   @ParameterizedTest
   @CsvSource({"retry, false", "delete, true", "jobs, true"})
-  void deadNamesStatusesExceptInARetryWhichAlsoTakesSuccessors(
-      String command, boolean namesStatuses) {
+  void deadOptionFiltersByStatusInAllCommandsExceptRetry(String command, boolean namesStatuses) {
     answer(200, Map.of("items", List.of(Map.of("id", JOB))));
 
     assertThat(run(command + " --dead")).isZero();
@@ -547,7 +547,7 @@ class ClientCommandsTest {
   }
 
   @Test
-  void saveGivesFilesThatMayNameEachOtherASubfolderRatherThanNumbers() {
+  void saveAvoidsNameCollisionsOfRelatedFilesWithASubfolderInsteadOfRenaming() {
     var files =
         Stream.of("a.m3u8", "a.ts")
             .map(it -> Map.of("place", "/" + it, "name", it, "digest", digest("new")))

@@ -31,7 +31,7 @@ class StackPageTest {
       "renew it with: ./mvnw test -Dtest=StackPageTest -Dpage.renew=true";
 
   @Test
-  void programOfThePagePrintsTheDocumentedText(@TempDir Path directory) throws Exception {
+  void exampleProgramInTheDocsPrintsTheDocumentedOutput(@TempDir Path directory) throws Exception {
     DocumentedCode.compile("TwoPeers", DocumentedCode.firstBlock(PAGE), directory);
 
     assertThat(DocumentedCode.run("TwoPeers", directory, PATIENCE)).isEqualTo("HELLO\ngood news\n");

@@ -75,7 +75,7 @@ class ServerWatchTest {
   }
 
   @Test
-  void silentServerGetsNoRequestsAndLosesItsOwnAfterSomeLooks() {
+  void silentServerGetsNoNewRequestsAndRunningOnesAreAbortedAfterRepeatedTimeouts() {
     looksAfter(Duration.ZERO);
     fault = new SocketTimeoutException("late");
     for (int failure = 1; failure < ServerWatch.MAX_CONSECUTIVE_TIMEOUTS; failure++) {
@@ -105,7 +105,7 @@ class ServerWatchTest {
   }
 
   @Test
-  void failedRequestCausesALook() {
+  void failedRequestTriggersAnImmediateProbe() {
     looksAfter(Duration.ZERO);
     watch.failed();
     assertThat(looksAfter(Duration.ZERO)).isTrue();

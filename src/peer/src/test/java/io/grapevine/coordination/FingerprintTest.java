@@ -70,7 +70,7 @@ class FingerprintTest {
   }
 
   @Test
-  void fingerprintTellsAnAbsentOptionFromTheWordNull() {
+  void fingerprintDistinguishesAnAbsentOptionFromTheStringNull() {
     assertThat(of(JobOptions.builder().uniqueKey("null"))).isNotEqualTo(of(JobOptions.builder()));
   }
 

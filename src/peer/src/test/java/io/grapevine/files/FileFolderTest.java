@@ -91,7 +91,7 @@ class FileFolderTest {
   }
 
   @Test
-  void blobOfAJobStaysUntilSeveralSweepsInARowMissTheJob() throws IOException {
+  void blobOfAJobIsDeletedOnlyAfterSeveralConsecutiveSweepsFindNoJob() throws IOException {
     write(folder.of(job(1)), LARGE);
     for (int sweep = 0; sweep < 9; sweep++) {
       folder.sweep(_ -> false);
@@ -103,7 +103,7 @@ class FileFolderTest {
   }
 
   @Test
-  void cacheEvictsTheLeastRecentlyUsedForRoomButNoPinnedBlob() throws IOException {
+  void cacheFreesDiskSpaceByEvictingTheLeastRecentlyUsedUnpinnedBlob() throws IOException {
     List<Blob> blobs = List.of(blob(10_000), blob(10_001), blob(10_002));
     for (int index : new int[] {0, 1, 2, 0}) {
       cache().add(files(blobs.get(index)));
@@ -139,7 +139,7 @@ class FileFolderTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"flipped", "cut", "swapped", "missing"})
-  void damageIsDetectedAndTheNextCopyMendsIt(String damage) throws IOException {
+  void damagedBlobIsDetectedAndRepairedByTheNextWrite(String damage) throws IOException {
     Content value = request().add(files(LARGE));
     Path path = path(LARGE);
     byte[] flipped = Files.readAllBytes(path);
@@ -176,7 +176,7 @@ class FileFolderTest {
   }
 
   @Test
-  void clientGetsNoMoreOfTheDiskThanStaysFreeForTheOthers() throws IOException {
+  void clientMayUseAtMostHalfOfTheAvailableDiskSpace() throws IOException {
     room = 5L * PIECE;
     assertThatThrownBy(
             () -> folder.openFor("mallory", LARGE::size).allowance().requireSpace(LARGE.size()))

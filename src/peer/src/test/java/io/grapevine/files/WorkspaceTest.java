@@ -209,7 +209,7 @@ class WorkspaceTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"itself", "link", "symlink", "linked folder"})
-  void outputWithANameOutsideIsCopied(String way) throws IOException {
+  void outputThatIsOrLinksToAFileOutsideTheWorkspaceIsCopied(String way) throws IOException {
     Path outside = Files.write(root.resolve("outside"), LARGE.bytes().array());
     Path inside = workspace.folder().resolve("inside");
     Path output =

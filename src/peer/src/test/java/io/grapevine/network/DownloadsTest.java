@@ -38,13 +38,13 @@ class DownloadsTest {
   }
 
   @Test
-  void beginningBelongsToOneSender() throws IOException {
+  void partialDownloadIsNotResumedFromAnotherSender() throws IOException {
     cut(from(1), 1_000);
     assertThat(downloads.resume(from(2), scope).size()).isZero();
   }
 
   @Test
-  void oldestOfTooManyBrokenDownloadsBeginsAnew() throws IOException {
+  void oldestPartialDownloadIsDiscardedAboveTheLimit() throws IOException {
     for (int sender = 0; sender <= 32; sender++) {
       cut(from(sender), 1_000);
     }

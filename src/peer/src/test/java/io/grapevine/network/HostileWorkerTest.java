@@ -128,7 +128,7 @@ class HostileWorkerTest {
   }
 
   @Test
-  void secondIdentityThatSignsOutcomesIsARestrictedPeerWithoutTypes() {
+  void unknownPeerIsRestrictedAndMayRunNoWorkType() {
     PeerId invented = values.peer();
 
     assertThat(permissions.isRestricted(invented)).isTrue();
@@ -188,7 +188,7 @@ class HostileWorkerTest {
   }
 
   @Test
-  void slotFromATimeWithMoreTypesGetsNoJob() throws Exception {
+  void awardIsNotSentToAWorkerThatIsNoLongerAllowedTheWorkType() throws Exception {
     try (var requester = new OutgoingFixture(hostile, context.config())) {
       requester.award(OutgoingFixture.attempt(1));
 

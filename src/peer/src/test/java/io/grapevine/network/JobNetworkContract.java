@@ -128,7 +128,7 @@ abstract class JobNetworkContract {
   }
 
   @Test
-  void largePayloadsGoThereAndBackAtOnceAndOffTheHeap() throws Exception {
+  void concurrentLargePayloadsAndResultsAreTransferredOffHeap() throws Exception {
     // A result that equals its payload would not be sent back.
     worker(
         payload ->

@@ -102,7 +102,7 @@ abstract class PeerNetworkContract {
   }
 
   @Test
-  void largeBodyGoesThereAndBack() throws Exception {
+  void largeBodyIsEchoedUnchanged() throws Exception {
     byte[] body = bytes(20 * MIB);
     serve(PeerNetworkContract::echo);
     Stream stream = open();
@@ -388,7 +388,7 @@ abstract class PeerNetworkContract {
   }
 
   @Test
-  void nothingIsServedOrJoinedTwice() {
+  void duplicateProtocolRegistrationOrTopicSubscriptionIsRefused() {
     bob.host().register(new ProtocolBinding(PROTOCOL, 1, PeerNetworkContract::echo));
     assertThatIllegalStateException()
         .isThrownBy(() -> bob.host().register(new ProtocolBinding(PROTOCOL, 1, _ -> {})));

@@ -103,7 +103,7 @@ class SickPeersTest {
   }
 
   @Test
-  void resultWaitsAtItsWorkerUntilTheRequesterHasRoom() throws InterruptedException {
+  void resultWaitsAtItsWorkerUntilTheRequesterHasDiskSpace() throws InterruptedException {
     workerDisk = FULL;
     await().until(() -> !worker.coordination.obstacles().isEmpty());
     JobId id = submit();

@@ -39,7 +39,7 @@ class WorkerDiscoveryTest {
   }
 
   @Test
-  void requestersAndWorkersMeetThroughARequesterThatDoesNothing() throws Exception {
+  void requestersAndWorkersDiscoverEachOtherThroughAnIdleRequester() throws Exception {
     TestPeer hub = start(TestPeer.requester(Networks.OWN));
     List<TestPeer> requesters = new ArrayList<>();
     for (int i = 0; i < 5; i++) {
@@ -68,7 +68,7 @@ class WorkerDiscoveryTest {
   }
 
   @Test
-  void peersWithALedgerMeetThroughAWorkerThatHearsNoOutcomes() throws Exception {
+  void peersWithALedgerDiscoverEachOtherThroughAWorkerNotSubscribedToOutcomes() throws Exception {
     TestPeer hub = start(TestPeer.mereWorker());
     TestPeer one = joined(TestPeer.requester(Networks.OWN), hub);
     TestPeer other = joined(TestPeer.requester(Networks.OWN), hub);

@@ -24,13 +24,13 @@ class SimulationTest {
    */
   @Test
   @Tag("slow")
-  void everyWorldIsSafeAndEnds() {
+  void randomSimulationsKeepTheSafetyInvariantsAndTerminate() {
     Randomised.runs(WORLDS).check(random -> Simulation.run(random.nextLong()));
   }
 
   @Test
   @Tag("slow")
-  void jobWhoseHeldAttemptWasLostDoesNotAlsoRunUnheard() {
+  void jobWhoseHeldAttemptWasLostDoesNotAlsoRunWithoutTheRequesterKnowing() {
     Simulation.run(-7_092_002_008_889_512_844L);
   }
 
@@ -83,7 +83,7 @@ class SimulationTest {
 
   @Test
   @Tag("nightly")
-  void worldsSeeEveryOutcomeEventAndEffect() {
+  void simulationsCoverEveryOutcomeEventAndEffect() {
     Set<JobStatus> outcomes = EnumSet.noneOf(JobStatus.class);
     Set<AttemptEnd> ends = EnumSet.noneOf(AttemptEnd.class);
     Set<Class<?>> seen = new LinkedHashSet<>();
@@ -142,7 +142,7 @@ class SimulationTest {
 
   @Test
   @Tag("quick")
-  void sameSeedGivesTheSameWorld() {
+  void sameSeedGivesTheSameTranscript() {
     for (long seed = 0; seed < 10; seed++) {
       Transcript first = Simulation.replay(seed);
       assertThat(first.lines()).hasSizeGreaterThan(50);

@@ -295,7 +295,7 @@ class SpreadTest {
   }
 
   @Test
-  void jobsThatNoMachineDoesCostTheirClientNoTurns() {
+  void jobsWithoutACapableWorkerDoNotReduceTheFairShareOfTheirClient() {
     machines(1, 1);
     nCopies(50, new WorkType("unknown"))
         .forEach(type -> requester.submit(type, 1, JobOptions.DEFAULTS));
@@ -336,7 +336,7 @@ class SpreadTest {
    * goes through more of them.
    */
   @Test
-  void everyWorldEndsItsBurstsInTime() {
+  void burstsFinishCloseToTheIdealTimeInRandomSimulations() {
     DoubleSummaryStatistics ratios = new DoubleSummaryStatistics();
     for (long seed = 0; seed < WORLDS; seed++) {
       try {

@@ -63,21 +63,21 @@ class OptionRulesTest {
   }
 
   @Test
-  void defaultsGiveWayToWhatIsSet() throws Exception {
+  void explicitOptionsOverrideDefaults() throws Exception {
     JobOptions own = JobOptions.builder().maxAttempts(9).build();
 
     assertThat(differences(OptionRules.withDefaults(own, ALL), ALL)).containsExactly("maxAttempts");
   }
 
   @Test
-  void childInheritsWhoMayRunItButNotHowItRuns() throws Exception {
+  void childInheritsPriorityAndAllowedWorkersButNotAttemptsOrRequirements() throws Exception {
     assertThat(inherited(Content.JSON))
         .contains("labels", "priority", "workers", "trace", "overrides")
         .doesNotContain("maxAttempts", "requirements", "callback", "after", "concurrency");
   }
 
   @Test
-  void itemInheritsHowItRunsButNotWhen() throws Exception {
+  void batchItemInheritsExecutionOptionsButNotSchedulingOptions() throws Exception {
     assertThat(inherited(ListTypes.ITEMS))
         .contains(
             "workers", "maxAttempts", "attemptTimeout", "delivery", "requirements", "overrides")

@@ -38,7 +38,7 @@ class PackedContentTest {
   }
 
   @Test
-  void changedBlobDoesNotPassForTheOriginal() {
+  void modifiedBlobFailsTheDigestCheck() {
     byte[] bytes = PackedContent.pack(VALUE, 4_000);
     bytes[bytes.length - 1] ^= 1;
     assertThat(new PackedContent(bytes).has(SMALL.digest(), SMALL.size())).isFalse();
@@ -46,7 +46,7 @@ class PackedContentTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 40, 80, 88})
-  void impossibleSizeOrAnEndWithinItIsMalformed(int position) {
+  void invalidOrTruncatedSizeFieldIsMalformed(int position) {
     byte[] bytes = PackedContent.pack(VALUE);
     assertThatIllegalArgumentException()
         .isThrownBy(() -> new PackedContent(Arrays.copyOf(bytes, position + 1)));

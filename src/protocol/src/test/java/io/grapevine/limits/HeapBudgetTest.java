@@ -21,7 +21,7 @@ class HeapBudgetTest {
   }
 
   @Test
-  void memoryThatOthersHaveIsRefusedUntilTheyClose() {
+  void reservationIsRefusedUntilOtherReservationsReleaseTheirMemory() {
     try (var _ = budget.reserve(6 * MB)) {
       budget.reserve(4 * MB).close();
       assertThatExceptionOfType(NoMemoryException.class)
@@ -43,7 +43,7 @@ class HeapBudgetTest {
   }
 
   @Test
-  void largeBodiesLeaveRoomForSmallerOnes() {
+  void largeBodiesLeaveMemoryForSmallerOnes() {
     try (var large = budget.reserve(0)) {
       assertThat(large.tryGrowTo(6 * MB)).isTrue();
       assertThat(budget.reserve(0).tryGrowTo(2 * MB)).isFalse();
@@ -52,7 +52,7 @@ class HeapBudgetTest {
   }
 
   @Test
-  void moreThanTheBudgetIsRefusedForGoodUnlessItMayRunAlone() {
+  void reservationAboveTheBudgetIsRefusedPermanentlyUnlessItIsCapped() {
     assertThatExceptionOfType(NoMemoryException.class)
         .isThrownBy(() -> budget.reserve(11 * MB))
         .withMessageContaining("needs 11 MB")

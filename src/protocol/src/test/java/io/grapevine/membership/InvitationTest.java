@@ -19,7 +19,7 @@ class InvitationTest {
   private final SecureRandom random = new SecureRandom();
 
   @Test
-  void lineHoldsEverything() throws Exception {
+  void invitationSurvivesEncodingAndParsing() throws Exception {
     Invitation invitation = invitation();
 
     assertThat(Invitation.parse(invitation.toLine())).isEqualTo(invitation);
@@ -27,7 +27,7 @@ class InvitationTest {
   }
 
   @Test
-  void lineNamesTheVersionOfItsMaker() throws Exception {
+  void invitationContainsTheVersionOfTheInviter() throws Exception {
     Invitation any = invitation();
     String line =
         new Invitation(any.key(), any.inviter(), List.of(), any.ticket(), "9.1.0").toLine();
@@ -36,7 +36,7 @@ class InvitationTest {
   }
 
   @Test
-  void lineOfAnUnknownFormNamesBothVersions() {
+  void invitationInAnUnknownFormatIsRefusedWithBothVersionsInTheError() {
     byte[] content = {0, 3, '9', '.', '1', 99};
     byte[] all = Arrays.copyOf(content, content.length + 4);
     System.arraycopy(Digest.of(content).toBytes(), 0, all, content.length, 4);
@@ -47,7 +47,7 @@ class InvitationTest {
   }
 
   @Test
-  void wrappedLineIsRead() throws Exception {
+  void invitationWithLineBreaksIsParsed() throws Exception {
     Invitation invitation = invitation();
     String line = invitation.toLine();
 
@@ -56,7 +56,7 @@ class InvitationTest {
   }
 
   @Test
-  void cutLineIsRecognised() throws Exception {
+  void truncatedInvitationIsMalformed() throws Exception {
     String line = invitation().toLine();
 
     for (int length = 0; length < line.length(); length++) {

@@ -48,7 +48,7 @@ class MemberListTest {
   }
 
   @Test
-  void statementOfAMemberTakesNoRoom() throws Exception {
+  void statementSignedByANonAdministratorIsNotStored() throws Exception {
     Statement own = sign(MEMBER, Kind.REMOVE, JUNIOR.peerId());
     Statement second = sign(MEMBER, Kind.ADMIT, NEWCOMER);
 
@@ -86,7 +86,7 @@ class MemberListTest {
   }
 
   @Test
-  void memberKeepsItsInviterAfterThatIsRemoved() throws Exception {
+  void inviterOfAMemberIsStillKnownAfterTheInviterIsRemoved() throws Exception {
     MemberList after = list.remove(FIRST, JUNIOR.peerId(), nonce());
 
     assertThat(after.inviterOf(MEMBER.peerId())).contains(JUNIOR.peerId());
@@ -105,7 +105,7 @@ class MemberListTest {
   }
 
   @Test
-  void deceivedMemberIsCorrectedByTheNewsOfAnotherOne() throws Exception {
+  void removalByARemovedAdministratorIsUndoneByUpdatesFromAnotherMember() throws Exception {
     MemberList deceived = list.remove(JUNIOR, MEMBER.peerId(), nonce());
     MemberList right = list.remove(FIRST, JUNIOR.peerId(), nonce());
 
@@ -124,7 +124,7 @@ class MemberListTest {
   }
 
   @Test
-  void secondAppointmentDoesNotReviveTheFirstTerm() throws Exception {
+  void reappointedAdministratorDoesNotRegainItsFormerSeniority() throws Exception {
     MemberList again =
         list.remove(FIRST, SENIOR.peerId(), nonce()).appoint(FIRST, SENIOR.peerId(), nonce());
 
@@ -141,7 +141,7 @@ class MemberListTest {
   }
 
   @Test
-  void administratorFromABackupAddsToItsLostStatements() throws Exception {
+  void statementsOfAnAdministratorRestoredFromABackupMergeWithItsLostOnes() throws Exception {
     MemberList lost = list.remove(FIRST, MEMBER.peerId(), nonce());
     MemberList restored = list.admit(FIRST, NEWCOMER, Rights.FULL, nonce());
 
@@ -152,7 +152,7 @@ class MemberListTest {
   }
 
   @Test
-  void floodOfAnAdministratorFillsItsOwnRoomOnly() throws Exception {
+  void administratorThatFloodsStatementsExhaustsOnlyItsOwnQuota() throws Exception {
     List<Digest> padding = Stream.generate(this::nonce).limit(500).toList();
     List<Statement> flood =
         IntStream.range(0, 20)
@@ -191,7 +191,7 @@ class MemberListTest {
   }
 
   @Test
-  void proofIsEnoughForAPeerThatKnowsOnlyTheFounding() throws Exception {
+  void membershipProofIsAcceptedByAPeerThatKnowsOnlyTheFoundingStatement() throws Exception {
     MemberList early = MemberList.of(list.statements().subList(0, 1));
 
     assertThat(early.with(list.proofOf(MEMBER.peerId())).members())
@@ -230,7 +230,7 @@ class MemberListTest {
   }
 
   @Test
-  void typesWinAgainstAllRightsThatAreGivenAtTheSameTime() throws Exception {
+  void admissionLimitedToWorkTypesWinsOverAConcurrentOneWithFullRights() throws Exception {
     MemberList full = list.admit(FIRST, NEWCOMER, Rights.FULL, nonce());
     MemberList limited = list.admit(JUNIOR, NEWCOMER, Rights.parse(",render"), nonce());
 
@@ -239,7 +239,7 @@ class MemberListTest {
   }
 
   @Test
-  void rightToChildrenLosesAgainstAnAdmissionWithoutItAtTheSameTime() throws Exception {
+  void admissionWithoutPermissionForChildJobsWinsOverAConcurrentOneWithIt() throws Exception {
     Rights wide = Rights.parse(",render;children");
     Rights narrow = Rights.parse(",render");
     for (List<Rights> given : List.of(List.of(wide, narrow), List.of(narrow, wide))) {

@@ -145,7 +145,7 @@ class AttemptRecoveryTest {
   }
 
   @Test
-  void atMostOnceJobIsSearchedForAllOfItsTime() {
+  void atMostOnceJobKeepsDiallingItsWorkerUntilTheJobTimeout() {
     JobSpec usual = JobSamples.spec(1, 3, Delivery.AT_MOST_ONCE);
     var options = usual.options().toBuilder().timeout(Duration.ofMinutes(5)).build();
     JobSpec spec = new JobSpec(usual.id(), usual.type(), usual.payload(), options, null, "ada");
@@ -244,7 +244,7 @@ class AttemptRecoveryTest {
   }
 
   @Test
-  void laterAwardOfASuccessorIsItsOwn() {
+  void awardMadeAfterATakeOverCarriesTheCredentialOfTheNewRequester() {
     JobFixture first = JobFixture.running();
     JobFixture second =
         first.resumed(first.history(), OTHER, SOON).declined(1, DeclineReason.NO_BID).award(2);

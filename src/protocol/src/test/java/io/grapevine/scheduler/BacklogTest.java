@@ -116,7 +116,7 @@ class BacklogTest {
   }
 
   @Test
-  void creditThatFindsNoJobServesTheNextOne() {
+  void slotLeftUnusedByAnEmptyClaimIsUsedForTheNextJob() {
     SchedulerEffect.Claim claim = openClaim();
     fixture.handle(new Claimed(claim.lane(), List.of(), Claimed.Rest.NONE));
     fixture.submit(2);
@@ -124,7 +124,7 @@ class BacklogTest {
   }
 
   @Test
-  void limitedClaimStopsItsLaneUntilTheQueuesAreSeenAgain() {
+  void limitedClaimSuspendsItsLaneUntilTheQueueStatesAreRefreshed() {
     SchedulerEffect.Claim claim = openClaim();
     fixture.handle(new Claimed(claim.lane(), List.of(), Claimed.Rest.LIMITED));
     assertThat(claims()).containsExactly(1);
@@ -151,7 +151,7 @@ class BacklogTest {
   }
 
   @Test
-  void oversizedJobStepsAsideAndCostsNoFurtherClaims() {
+  void oversizedJobMovesToASeparateLaneAndCausesNoFurtherClaims() {
     JobSpec large = plain(1).withPayload(content("x".repeat(900)));
     fixture.worker(1, 1, SHORT).accepting(700);
     fixture.submit(large);
@@ -215,7 +215,7 @@ class BacklogTest {
   }
 
   @Test
-  void lanesAreKeptWhileEachLookShowsOnlySomeOfThem() {
+  void lanesAreKeptWhileEachScanReturnsOnlySomeOfThem() {
     List<LanesSeen.Count> all =
         IntStream.range(0, 1_000)
             .mapToObj(

@@ -38,7 +38,7 @@ class ClaimTest {
   private final Claim claim = claim(SELF, true);
 
   @Test
-  void freshJobGetsTheGrantOfItsPlace() {
+  void freshJobIsAwardedTheGrantAtItsPositionInTheClaim() {
     for (int place : List.of(FREE, HELD)) {
       assertThat(claim.award(place, stored(SAMPLE))).containsExactly(firstAward(place));
     }

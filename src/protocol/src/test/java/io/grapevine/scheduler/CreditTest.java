@@ -74,7 +74,7 @@ class CreditTest {
   }
 
   @Test
-  void unknownOrNegligibleGapLeavesNoRoom() {
+  void creditIsZeroIfTheGapBetweenRunsIsUnknownOrNegligible() {
     assertThat(new Credit().remaining(1, 0)).isZero();
     assertThat(credit(Duration.ofMillis(160), 0, 0).remaining(2, 0)).isOne();
     assertThat(credit(Duration.ofMillis(170), 0, 0).remaining(2, 0)).isZero();
@@ -92,7 +92,7 @@ class CreditTest {
   }
 
   @Test
-  void oneLongRunStopsTheHoldingUntilTheNextShortOne() {
+  void creditDropsToZeroAfterALongRunUntilTheNextShortOne() {
     Credit credit = credit(SHORT, 0, 0);
     credit.succeeded(SLOT, new Usage(SHORT, 0, 10), 0, false);
     credit.succeeded(SLOT, new Usage(SECOND, 0, 10), 0, false);
@@ -192,7 +192,7 @@ class CreditTest {
   }
 
   @Test
-  void jobsThatAreLostWithTheirHolderGoSinglyToAnotherWorker() {
+  void heldJobsOfALostWorkerAreNotHeldAgainAtTheNextWorker() {
     SchedulerFixture.Machine first = fixture.worker(1, 1, SHORT);
     submit(1, 100, options -> options);
     fixture.run(Duration.ofMillis(10));

@@ -94,7 +94,7 @@ class DispatcherTest {
   }
 
   @Test
-  void workersThatTheSampleHasPassedAreForgotten() {
+  void workersOutsideTheRotatingSampleAreEventuallyForgotten() {
     Dispatcher dispatcher = dispatcher(job);
     Offer first = offer(dispatcher, START);
     List<PeerId> workers =

@@ -131,7 +131,7 @@ class FailingWorkerTest {
   }
 
   @Test
-  void lastAttemptIsNoTrialForEitherOfTwoBrokenWorkers() {
+  void lastAttemptIsNotUsedToProbeEitherOfTwoBrokenWorkers() {
     healthyWorkerWithJob(LONG);
     fixture.worker(2, 1, SECOND).failing(BROKEN);
     fixture.worker(3, 1, SECOND).failing(BROKEN);
@@ -207,7 +207,7 @@ class FailingWorkerTest {
   }
 
   @Test
-  void sparedLastAttemptsKeepNoOtherJobFromItsTrial() {
+  void deferredLastAttemptsDoNotBlockTheTrialJobOfAQuarantinedWorker() {
     fixture.lose(healthyWorkerWithJob(SECOND));
     Machine newcomer = fixture.worker(2, 1, SECOND).failing(BROKEN);
     submit(2, 3);
@@ -269,7 +269,7 @@ class FailingWorkerTest {
   }
 
   @Test
-  void reconnectEarnsNoTrial() {
+  void quarantinedWorkerGetsNoExtraTrialJobByReconnecting() {
     healthyWorkerWithJob(Duration.ofHours(1));
     Machine broken = fixture.worker(2, 1, SECOND).failing(REJECTED);
     submit(2, 50);
@@ -298,7 +298,7 @@ class FailingWorkerTest {
   }
 
   @Test
-  void absentWorkerStillCountsIfItsLastJobWasABadOne() {
+  void absentWorkerStillCountsAsHealthyIfOnlyItsLastJobsFailed() {
     Machine laptop = healthyWorkerWithJob(Duration.ofSeconds(30));
     fixture.worker(2, 1, SECOND).failing(REJECTED);
     submit(2, 6);
@@ -316,7 +316,7 @@ class FailingWorkerTest {
   }
 
   @Test
-  void handingBackNeverCountsTowardsQuarantine() {
+  void jobsReturnedByAStoppingWorkerDoNotCountTowardsQuarantine() {
     healthyWorkerWithJob(LONG);
     fixture
         .worker(2, 1, SECOND)

@@ -45,7 +45,7 @@ class IsolationTest {
   // Many kinds
 
   @Test
-  void thousandKindsAskInTurnsAndDelayAnotherClientByOneTurn() {
+  void offersForAThousandJobKindsAreRateLimitedAndBarelyDelayAnotherClient() {
     waitForABusyWorker(1_000);
     fixture.run(SECOND.multipliedBy(3));
     assertThat(fixture.offers).as("32 a second").hasSize(3 * 32);
@@ -56,14 +56,14 @@ class IsolationTest {
   }
 
   @Test
-  void everyKindGetsItsTurnToAsk() {
+  void everyJobKindIsEventuallyOffered() {
     waitForABusyWorker(100);
     fixture.run(SECOND.multipliedBy(5));
     assertThat(fixture.offers.stream().map(Offer::requirements).distinct()).hasSize(100);
   }
 
   @Test
-  void urgentJobAsksBeforeTheOtherKindsOfItsClient() {
+  void highPriorityJobIsOfferedBeforeTheOtherJobKindsOfItsClient() {
     waitForABusyWorker(200);
     fixture.run(SECOND);
     fixture.submit(spec(PLAIN, "ada", HIGH));
@@ -82,7 +82,7 @@ class IsolationTest {
   }
 
   @Test
-  void typesWithoutWorkersAskRarelyAndDelayNoOtherType() {
+  void typesWithoutWorkersAreOfferedRarelyAndDelayNoOtherType() {
     storeTypesWithoutWorkers(3_000);
     fixture.announced.add(ECHO);
     fixture.worker(1, 1, SHORT).only(ECHO);

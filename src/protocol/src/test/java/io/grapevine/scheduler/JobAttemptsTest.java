@@ -435,14 +435,14 @@ class JobAttemptsTest {
   }
 
   @Test
-  void jobForAnAbsentWorkerIsNotCalledWaitingForABusyOne() {
+  void jobForAnAbsentWorkerFailsWithNoWorkersEvenIfAnotherWorkerIsBusy() {
     JobFixture fixture = JobFixture.of(preferring(null, Set.of(peer(2))));
     fixture.registry.worker(peer(1)).busy(1, START.plusSeconds(58));
     assertThat(fixture.whenDue().failure().code()).isEqualTo(FailureCode.NO_WORKERS);
   }
 
   @Test
-  void endedJobChangesNoMore() {
+  void finishedJobIgnoresFurtherEvents() {
     JobFixture fixture = JobFixture.running().result(1, 1);
     assertThat(fixture.result(1, 1).lines()).isEmpty();
     assertThat(fixture.cancel().lines()).isEmpty();

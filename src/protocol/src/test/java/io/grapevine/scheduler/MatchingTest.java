@@ -96,7 +96,7 @@ class MatchingTest {
 
   @ParameterizedTest
   @CsvSource({"1, 2", "2, 1"})
-  void newWorkerGetsItsChanceBesideAnEqualOne(int known, int newcomer) {
+  void newWorkerIsPreferredToAnEqualOneThatHasAlreadyRunAJob(int known, int newcomer) {
     worker(known, 1, Duration.ofSeconds(1));
     run(known);
     worker(newcomer, 1, null);
@@ -204,7 +204,7 @@ class MatchingTest {
   // Whether to wait
 
   @Test
-  void jobWaitsAMomentForTheBidOfALessUsedWorkerThatHasRoom() {
+  void jobWaitsBrieflyForTheBidOfALessUsedWorkerWithFreeSlots() {
     registry
         .worker(peer(1))
         .received(bid(1, 1, new Load(0, 1, 16, 0, 0)), JobSamples.SLOT_ORIGIN, now);
@@ -218,7 +218,7 @@ class MatchingTest {
   }
 
   @Test
-  void awardsInOtherLinesDoNotProlongTheWaitForABid() {
+  void awardsInOtherQueuesDoNotProlongTheWaitForABid() {
     registry
         .worker(peer(1))
         .received(bid(1, 1, new Load(0, 1, 16, 0, 0)), JobSamples.SLOT_ORIGIN, now);

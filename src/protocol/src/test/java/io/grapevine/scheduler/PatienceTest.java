@@ -44,7 +44,7 @@ class PatienceTest {
 
   @ParameterizedTest
   @CsvSource({"PT0S, PT5S", "PT40S, PT5S", "PT100S, PT10S", "PT2H, PT12M"})
-  void silentWorkerHasALeaseOrATenthOfTheTimeThatItWorked(Duration worked, Duration patience) {
+  void gracePeriodOfASilentWorkerIsALeaseOrATenthOfItsRunTime(Duration worked, Duration patience) {
     JobFixture job = work(running(options()), worked).untilPatienceEnds();
 
     assertThat(job.now).isEqualTo(START.plus(worked).plus(patience));
@@ -52,7 +52,7 @@ class PatienceTest {
   }
 
   @Test
-  void connectionThatTimesOutDuringASilenceDoesNotShortenThePatience() {
+  void connectionTimeoutDoesNotShortenTheGracePeriodOfASilentWorker() {
     JobFixture job = work(running(options()), HOUR).after(MINUTE).connectionLost(1);
 
     assertThat(patienceLeft(job)).isBetween(Duration.ofSeconds(298), Duration.ofSeconds(300));
@@ -90,7 +90,7 @@ class PatienceTest {
   // An overdue attempt
 
   @Test
-  void workerThatReturnsBeforeAnotherHasASlotCarriesOn() {
+  void workerKeepsItsJobIfItReconnectsBeforeAnotherWorkerHasAFreeSlot() {
     JobFixture job = overdue(options()).during(HOUR);
 
     assertThat(job.wantsSlot()).isTrue();
@@ -205,7 +205,7 @@ class PatienceTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"PT1H", "P2D"})
-  void requesterThatReturnsAfterATimeoutAsksForTheResultFirst(Duration away) {
+  void requesterThatRestartsAfterTheAttemptTimeoutRedialsItsWorkerFirst(Duration away) {
     JobFixture job = running(options().attemptTimeout(MINUTE)).restarted(away);
 
     assertThat(job.dialFailed(1).wantsSlot()).isFalse();
@@ -241,7 +241,7 @@ class PatienceTest {
 
   @ParameterizedTest
   @CsvSource({"AT_LEAST_ONCE, DEADLINE_EXCEEDED", "AT_MOST_ONCE, POSSIBLY_STARTED"})
-  void jobPastItsTimeoutEndsWithTheSearch(Delivery delivery, FailureCode code) {
+  void jobPastItsTimeoutEndsWhenTheSearchForItsWorkerEnds(Delivery delivery, FailureCode code) {
     JobFixture job = running(options().timeout(MINUTE).delivery(delivery)).restarted(HOUR);
 
     assertThat(patienceLeft(job)).isEqualTo(MINUTE);
@@ -352,7 +352,7 @@ class PatienceTest {
   }
 
   @Test
-  void restartedRequesterIsAsPatient() {
+  void gracePeriodOfASilentWorkerIsTheSameAfterARequesterRestart() {
     JobFixture job = work(running(options()), HOUR).restarted(Duration.ZERO);
 
     assertThat(patienceLeft(job)).isBetween(Duration.ofSeconds(358), Duration.ofSeconds(360));

@@ -75,7 +75,7 @@ class ReconnectTest {
   }
 
   @Test
-  void requesterThatSleptLittleLongerThanTheLeaseAsksToo() {
+  void requesterThatSleptSlightlyLongerThanTheLeaseRedialsItsWorker() {
     JobFixture fixture = JobFixture.running();
 
     assertThat(fixture.after(fixture.config.lease().plusSeconds(3)).lines())
@@ -83,7 +83,7 @@ class ReconnectTest {
   }
 
   @Test
-  void requesterThatWakesUpToABrokenConnectionAsksToo() {
+  void requesterThatWakesUpToABrokenConnectionRedialsItsWorker() {
     JobFixture fixture = JobFixture.running();
     fixture.now = fixture.now.plus(Duration.ofHours(8));
 

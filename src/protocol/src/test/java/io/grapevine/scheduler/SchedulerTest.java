@@ -278,7 +278,7 @@ class SchedulerTest {
 
   /** Each of these jobs failed at the only worker, so that it pauses for each of them. */
   @Test
-  void manyPausingJobsAreFewLines() {
+  void thousandsOfJobsInBackoffAllSucceedOnceTheWorkerRecovers() {
     SchedulerFixture.Machine broken = fixture.worker(1, 8, Duration.ofMillis(10));
     broken.failing(Failure.transientFailure(FailureCode.UNREACHABLE, "down"));
     fixture.submit(range(1, 2_000));
@@ -541,7 +541,7 @@ class SchedulerTest {
   }
 
   @Test
-  void disownedJobGetsNoOutcomeHere() {
+  void jobThatThisRequesterNoLongerOwnsGetsNoOutcomeFromIt() {
     fixture.worker(1, 2, SECOND);
     fixture.submit(1, 2);
     fixture.run(MOMENT);

@@ -82,7 +82,7 @@ class SickMachineTest {
 
   @ParameterizedTest
   @EnumSource(names = {"AT_LEAST_ONCE", "AT_MOST_ONCE"})
-  void resultWithoutRoomWaitsBeyondTheAttemptTimeoutAndARestart(Delivery delivery) {
+  void resultWaitingForDiskSpaceOutlastsTheAttemptTimeoutAndARestart(Delivery delivery) {
     JobFixture job =
         job(options().delivery(delivery).attemptTimeout(Duration.ofSeconds(2))).award(1);
     for (int round = 0; round < 100; round++) {

@@ -43,7 +43,7 @@ class StalledTreesTest {
   }
 
   @Test
-  void treeFailsAfterTenMinutesWithoutRoomButNoOtherDoes() {
+  void treeFailsAfterTenMinutesWithoutDiskSpaceAndOtherTreesDoNot() {
     lacksRoom(2);
     lacksRoom(3);
 
@@ -54,7 +54,7 @@ class StalledTreesTest {
 
   @ParameterizedTest
   @EnumSource(names = {"OLDER_SPLIT_JOB", "RETAINED_RESULTS"})
-  void waitThatEndsByItselfFailsNoTreeAndBeginsTheTenMinutesAnew(Cause cause) {
+  void temporaryDiskShortageFailsNoTreeAndResetsTheStallTimeout(Cause cause) {
     fixture.news(new AttemptEvent.TreeLacksSpace(new AttemptId(job(2), 1), cause));
     lacksRoom(1);
 
@@ -63,7 +63,7 @@ class StalledTreesTest {
   }
 
   @Test
-  void resultOfASiblingBeginsTheWaitAnew() {
+  void resultOfASiblingResetsTheStallTimeout() {
     AttemptId attempt = new AttemptId(job(2), 1);
     Receipt receipt = JobSamples.receipt(attempt, SchedulerFixture.SELF, peer(1), content(""));
     fixture.news(new AttemptEvent.ResultReceived(attempt, content(""), receipt, Duration.ZERO));
@@ -101,7 +101,7 @@ class StalledTreesTest {
   }
 
   @Test
-  void treeOfTheOwnWorkerFailsAfterTenMinutesToo() {
+  void treeOnTheLocalWorkerAlsoFailsAfterTheStallTimeout() {
     assertThat(dropOwnResultsFor(StalledTrees.STALL_TIMEOUT).outcome(1)).isEmpty();
     assertThat(dropOwnResultsFor(StalledTrees.STALL_TIMEOUT.plusMinutes(2)).outcome(1))
         .get()
@@ -113,7 +113,7 @@ class StalledTreesTest {
   /** Without a slot the oldest tree never ends, and the newer ones wait for its end. */
   @ParameterizedTest
   @CsvSource({"OLDER_SPLIT_JOB, 2", "DISK_FULL, 1"})
-  void atMostOnceResultFreesItsSlotOnlyIfAnOlderTreeGoesFirst(Cause cause, int started) {
+  void atMostOnceResultFreesItsSlotOnlyWhileItWaitsForAnOlderTree(Cause cause, int started) {
     SchedulerFixture remote = new SchedulerFixture();
     remote.worker(1, 1, Duration.ofDays(1)).reportingUse();
     JobOptions once = JobSamples.OPTIONS.toBuilder().delivery(Delivery.AT_MOST_ONCE).build();

@@ -73,7 +73,7 @@ class ThrottleTest {
   }
 
   @Test
-  void paceEndsSoonAfterTheLimit() {
+  void throttlingEndsSoonAfterTheRateLimitIsLifted() {
     behindOneKey(1);
     submit(500, Duration.ofMinutes(1));
     fixture.run(Duration.ofSeconds(3));
@@ -96,7 +96,7 @@ class ThrottleTest {
   }
 
   @Test
-  void pauseOfALiarHoldsAnotherWorkerForAMinuteAtMost() {
+  void excessiveRetryAfterFromOneWorkerBlocksOthersForAtMostAMinute() {
     fixture.worker(2, 2, CALL).failing(throttled(Duration.ofDays(1)));
     behindOneKey(1);
     submit(10, Duration.ofMinutes(5));

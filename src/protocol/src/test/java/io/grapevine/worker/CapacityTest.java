@@ -27,7 +27,7 @@ class CapacityTest {
   }
 
   @Test
-  void typesWithFoundLimitsShareTheMachine() {
+  void typesWithAdaptiveLimitsShareTheMachine() {
     Capacity capacity = new Capacity(PROCESSORS, 0, Map.of(ECHO, 0, SCRAPE, 0));
     assertThat(capacity.freeSlots(ECHO)).isEqualTo(PROCESSORS);
     take(capacity, ECHO, 3);

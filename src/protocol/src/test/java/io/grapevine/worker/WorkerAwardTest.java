@@ -333,7 +333,7 @@ class WorkerAwardTest {
   }
 
   @Test
-  void payloadLimitOfBidsAndAwardsFollowsTheRoomOnTheDisk() {
+  void payloadLimitOfBidsAndAwardsFollowsTheFreeDiskSpace() {
     WorkerFixture fixture =
         new WorkerFixture(WorkerFixture.settings(3).maxPayloadSize(1 << 30).config());
     fixture.send(new WorkerEvent.DiskSpaceMeasured(150 << 20));

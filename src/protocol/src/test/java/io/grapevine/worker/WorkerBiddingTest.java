@@ -38,7 +38,7 @@ class WorkerBiddingTest {
   }
 
   @Test
-  void bidTellsOfTheWorker() {
+  void bidContainsTheWorkerItsValidityAndItsLoad() {
     Bid bid = WorkerFixture.withSlots(4).offer(3).bid();
     assertThat(bid.worker()).isEqualTo(peer(1));
     assertThat(bid.validFor()).isEqualTo(WorkerFixture.settings(4).config().reservation());
@@ -53,7 +53,7 @@ class WorkerBiddingTest {
   }
 
   @Test
-  void repeatedOfferTellsOfTheSlotsAlreadyHeld() {
+  void bidForARepeatedOfferIncludesTheSlotsAlreadyReserved() {
     WorkerFixture fixture = WorkerFixture.withSlots(4).offer(3);
     ReservationId reservation = fixture.bid().reservation();
     assertThat(fixture.offer(3).lines()).containsExactly("bid 3 for 100");

@@ -82,7 +82,7 @@ class WorkerNeedsTest {
   }
 
   @Test
-  void largeJobBehindASingleOneLeavesTheRestToOthers() {
+  void largeJobWaitingForOneRunningJobLeavesTheFreeCpusToSmallJobs() {
     offer(OTHER, ECHO, 1, "cpus=2").start(OTHER, 1, ECHO, 0);
     offer(THIRD, ECHO, 1, "cpus=4");
 

@@ -221,7 +221,7 @@ class WorkerRunTest {
   }
 
   @Test
-  void drainingWorkerForgetsWhoWaits() {
+  void drainingWorkerDoesNotBidAFreedSlotToAWaitingRequester() {
     WorkerFixture fixture = WorkerFixture.running().offer(OTHER, 1).drain();
     assertThat(fixture.completed(1).lines()).containsExactly("result #1");
   }

@@ -128,7 +128,7 @@ class WorkerSharingTest {
   }
 
   @Test
-  void kindWithAQueueIsNotStarvedByEverNewKinds() {
+  void jobKindWithABacklogIsNotStarvedByAStreamOfNewKinds() {
     WorkerFixture fixture = WorkerFixture.withSlots(1);
     offerKind(fixture, 0, Priority.NORMAL, MANY);
     fixture.start(REQUESTER, 0, ECHO, MANY);

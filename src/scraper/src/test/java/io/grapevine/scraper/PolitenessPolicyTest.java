@@ -107,7 +107,7 @@ class PolitenessPolicyTest extends ScrapeFixture {
   }
 
   @Test
-  void siteWhoseRulesFailIsLeftAlone() throws Exception {
+  void siteIsNotFetchedWhileItsRobotsTxtReturnsAServerError() throws Exception {
     page("/robots.txt", "503 Down", "");
     page("/", OK, "hello");
     RawServer server = site();
@@ -161,7 +161,7 @@ class PolitenessPolicyTest extends ScrapeFixture {
 
   @ParameterizedTest
   @ValueSource(ints = {403, 503})
-  void refusalIsHandedOverWithWhatWasSeen(int status) throws Exception {
+  void refusalByASiteFailsAsUnreachableWithItsStatusAndPageText(int status) throws Exception {
     page("/", status + " No\r\nContent-Type: text/html", "<title>Robots?</title><p>Go away");
     RawServer server = site();
     Failure failure = failureOf(polite(), server.url("/"));

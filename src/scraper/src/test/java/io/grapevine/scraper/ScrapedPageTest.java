@@ -193,7 +193,7 @@ class ScrapedPageTest {
   /** In each of these pages, the parser copies the first element with all its attributes. */
   @ParameterizedTest
   @CsvSource({"<p>x, 0", "</b>, 400"})
-  void pageWhoseTreeOutgrowsItIsTruncated(String copying, int depth) throws Exception {
+  void pageWhoseDomGrowsFarBeyondItsSourceIsTruncated(String copying, int depth) throws Exception {
     String attributes =
         IntStream.range(0, 500).mapToObj(number -> " a" + number).collect(Collectors.joining());
     String unit =

@@ -77,7 +77,7 @@ class WebScrapeHandlerTest extends ScrapeFixture {
   }
 
   @Test
-  void errorIsReadAsWhatItIs() throws Exception {
+  void errorResponseIsReadAccordingToItsContentType() throws Exception {
     RawServer server =
         serverOf("404 Not Found\r\nContent-Type: application/json", "{\"a\": 1}".getBytes(UTF_8));
     JsonNode page = scrape(handler(), server.url("/"));

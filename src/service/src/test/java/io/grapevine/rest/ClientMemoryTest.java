@@ -26,7 +26,7 @@ class ClientMemoryTest {
   }
 
   @Test
-  void endlessBodyCountsAsHalfAndSmallOnesAlwaysPass() {
+  void unboundedBodyCountsAsHalfTheBudgetAndSmallBodiesAreAlwaysAccepted() {
     memory.open("mallory").growTo(Long.MAX_VALUE);
     memory.open("ann").growTo(Long.MAX_VALUE);
 

@@ -487,7 +487,7 @@ class FilesTest {
   }
 
   @Test
-  void batchHasSmallFilesInItsLinesAndNamesTheJobsOfOthers() throws Exception {
+  void batchResultsInlineSmallFilesAndReferToTheJobForOtherResults() throws Exception {
     String form =
         form(
             children("{'files':{'':0}}", "{'files':{'':1}}", "{'payload':[null],'files':{'/0':0}}"),

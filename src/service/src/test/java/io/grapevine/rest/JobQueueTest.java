@@ -956,7 +956,7 @@ UNION ALL VALUES ('', 'MACHINE:%1$s', 'one', 1, 1), ('', 'MACHINE:%1$s', 'other'
   }
 
   @Test
-  void deletionOfAnEarlierJobNamesTheLatestWhichTakesTheWholeSeries() {
+  void deletingARetriedJobIsRefusedAndDeletingItsLatestRetryDeletesTheSeries() {
     String first = text(awaitStatus(echo(FAILS, "'labels':{'test':'whole'}"), "FAILED"), "/id");
     String second = text(awaitStatus(retry(first), "FAILED"), "/id");
     String latest = text(awaitStatus(retry(second), "FAILED"), "/id");

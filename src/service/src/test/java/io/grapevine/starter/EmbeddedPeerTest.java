@@ -226,7 +226,7 @@ class EmbeddedPeerTest {
   }
 
   @Test
-  void duplicatePeerLeavesTheNetworkAndTheApplicationGoesOn() throws Exception {
+  void duplicatePeerLeavesTheNetworkAndTheApplicationKeepsRunning() throws Exception {
     String key = "grapevine.network.key-file=" + data.resolve("swarm.key");
     Peer first = start(key).getBean(Peer.class);
     Path copy =

@@ -53,7 +53,7 @@ class RequesterGaugesTest {
   }
 
   @Test
-  void unknownTypesAreCappedButNotThoseOfAPoolAWorkerOrAPause() {
+  void gaugesAreCappedForUnknownTypesButNotForPooledServedOrPausedTypes() {
     for (int i = 0; i < JobMeters.MAX_OTHER_TYPES + 2; i++) {
       queues.put(new WorkType("made-up-" + i), queue(false));
     }

@@ -228,7 +228,7 @@ class JobCostsTest {
   }
 
   @Test
-  void mereWorkerNeitherHearsNorFetchesOutcomes() throws Exception {
+  void workerOnlyPeerNeitherSubscribesToNorFetchesOutcomes() throws Exception {
     Job job = runAlone();
 
     assertThat(requester.network().gossip().subscribers(Topics.OUTCOMES)).isEmpty();

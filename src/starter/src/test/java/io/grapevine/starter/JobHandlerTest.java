@@ -484,7 +484,7 @@ class JobHandlerTest {
   }
 
   @Test
-  void workExceptionWithinAFutureDecides() {
+  void workExceptionInsideAFutureDeterminesTheFailure() {
     assertThatThrownBy(() -> run("declined", null)).hasMessageEndingWith("The card was declined.");
   }
 

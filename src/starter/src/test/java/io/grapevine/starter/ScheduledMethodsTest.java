@@ -144,7 +144,7 @@ class ScheduledMethodsTest {
   }
 
   @Test
-  void nextTurnEndsThePauseBeforeARetry() throws Exception {
+  void nextTickEndsTheBackoffBeforeARetry() throws Exception {
     JobClient jobs = start("a", "shop", "* * * * * *").getBean(JobClient.class);
 
     JobId turn =

@@ -157,7 +157,7 @@ abstract class TransactionsContract {
   }
 
   @Test
-  void moveOfAJobTakesEffectOnlyWithTheCommit() {
+  void cancelAndResubmitTakeEffectOnlyAtTheCommit() {
     JobId old = reminder().submit();
     Supplier<JobId> move =
         () -> {
@@ -194,7 +194,7 @@ abstract class TransactionsContract {
   }
 
   @Test
-  void callsThatCouldLoseBothJobsOfAMoveAreRefused() {
+  void cancellationWithAUniqueKeySubmissionOrByFilterIsRefusedInATransaction() {
     JobBuilder unique = reminder().uniqueKey("moved").label("moved", "yes");
     JobId old = unique.submit();
     Runnable cancel = () -> jobs.cancel(old);

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 class CrowdTest {
 
   @Test
-  void crowdThatForwardsNothingCutsNoPeerOff() throws Exception {
+  void sybilPeersThatForwardNothingCannotIsolateAnHonestPeer() throws Exception {
     int identities = Scale.of(40, 200);
     try (Arena arena = new Arena()) {
       arena.endures(

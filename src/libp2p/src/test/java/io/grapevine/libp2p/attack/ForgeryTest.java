@@ -142,7 +142,7 @@ class ForgeryTest {
   }
 
   @Test
-  void messagesThatFailValidationCostTheirSender() throws Exception {
+  void messagesThatFailValidationGetTheirSenderGraylisted() throws Exception {
     int messages = Scale.of(2_000, 50_000);
     try (Arena arena = new Arena()) {
       arena.endures(

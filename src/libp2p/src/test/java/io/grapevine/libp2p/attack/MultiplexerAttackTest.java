@@ -214,7 +214,7 @@ class MultiplexerAttackTest {
   }
 
   @Test
-  void endlessGoodbyesChangeNothing() throws Exception {
+  void floodOfGoAwayFramesDoesNotAffectOtherPeers() throws Exception {
     byte[] goodbyes = Wire.repeat(Wire.header(Wire.GO_AWAY, 0, 0, 0), 5_000);
     int messages = Scale.of(100, 5_000);
     arena.endures(

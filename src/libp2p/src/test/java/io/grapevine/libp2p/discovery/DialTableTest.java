@@ -162,7 +162,7 @@ class DialTableTest {
   }
 
   @Test
-  void tableSlowsDownForAPeerThatComesAndGoes() {
+  void tableBacksOffFromAFlappingPeer() {
     PeerId flapping = peer("flapping");
     Target target = new Target.ToPeer(flapping);
     table.offer(DialCandidate.ofPeer(flapping, List.of(place(1)), Source.BOOTSTRAP), now);

@@ -120,7 +120,7 @@ class MdnsRecordTest {
   }
 
   @Test
-  void recordAnnouncesWhatThisLinkCanReach() {
+  void recordAnnouncesOnlyAddressesReachableOnItsNetworkInterface() {
     List<Multiaddr> own =
         List.of(
             address("/ip4/0.0.0.0/tcp/4001"),

@@ -105,7 +105,7 @@ class PeerScoresTest {
   }
 
   @Test
-  void creditEndsWithTheConnectionAndPenaltyDoesNot() {
+  void reconnectResetsDeliveryCreditButKeepsThePenalty() {
     scores.connected(peer(1));
     deliver(peer(1), TOPIC, 3);
     scores.misbehaved(peer(1), 5);

@@ -25,7 +25,7 @@ class PendingValidationsTest {
   }
 
   @Test
-  void rivalWithTheSameIdIsKept() {
+  void differentMessageWithTheSameIdIsKept() {
     validations.begin(message, peer(1));
 
     assertThat(validations.join(rival, peer(2))).isTrue();
@@ -35,7 +35,7 @@ class PendingValidationsTest {
   }
 
   @Test
-  void rivalsAreLimitedToOnePerSenderAndEight() {
+  void differentMessagesWithTheSameIdAreLimitedToOnePerSenderAndEightInTotal() {
     validations.begin(message, peer(1));
     for (int i = 2; i < 30; i++) {
       validations.join(otherSignature(message, i), peer(2));
@@ -66,7 +66,7 @@ class PendingValidationsTest {
   }
 
   @Test
-  void shareOfASenderHasRoomForOtherAuthors() {
+  void senderQuotaReservesCapacityForOtherAuthors() {
     PendingValidations shared = new PendingValidations(80, 100_000);
     for (int author = 20; author < 24; author++) {
       for (int i = 0; i < 20; i++) {
@@ -91,7 +91,7 @@ class PendingValidationsTest {
   }
 
   @Test
-  void endFindsOnlyTheMessageUnderValidation() {
+  void endingAValidationSucceedsOnlyForThePendingMessageAndOnlyOnce() {
     validations.begin(message, peer(1));
 
     assertThat(validations.end(rival)).isEmpty();

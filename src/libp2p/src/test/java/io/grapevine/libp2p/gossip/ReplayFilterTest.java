@@ -27,7 +27,7 @@ class ReplayFilterTest {
   }
 
   @Test
-  void messagesMayArriveOutOfOrderAroundATurn() {
+  void messagesMayArriveOutOfOrderAcrossAnIntervalBoundary() {
     sequences.accepted(peer(1), 100, START);
     sequences.accepted(peer(1), 200, START.plusSeconds(61));
     sequences.accepted(peer(1), 400, START.plusSeconds(119));

@@ -102,7 +102,7 @@ class ConnectionsTest {
   }
 
   @Test
-  void hostKeepsTheConnectionOfAPeerThatCameAgainFromAnotherNetwork() throws Exception {
+  void hostReplacesAStaleConnectionWhenThePeerReconnectsFromAnotherNetwork() throws Exception {
     List<KeyPair> keys =
         Stream.generate(() -> KeyPair.generate(new SecureRandom()))
             .limit(2)
@@ -314,7 +314,7 @@ class ConnectionsTest {
   }
 
   @Test
-  void hostEndsAHandshakeThatDrips() throws Exception {
+  void hostAbortsAHandshakeThatArrivesOneByteAtATime() throws Exception {
     CountingObserver observer = new CountingObserver();
     Host server =
         hosts.start(

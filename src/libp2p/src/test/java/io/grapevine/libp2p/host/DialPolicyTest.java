@@ -61,7 +61,7 @@ class DialPolicyTest {
   }
 
   @Test
-  void budgetOfADestinationComesBackSlowly() throws Exception {
+  void dialBudgetOfADestinationRefillsSlowly() throws Exception {
     for (int dial = 0; dial < DialPolicy.FAILURES_FREE; dial++) {
       assertThat(permits(peer(), "198.51.100.7", 1000 + dial)).isTrue();
     }
@@ -72,7 +72,7 @@ class DialPolicyTest {
   }
 
   @Test
-  void scanOfManyHostsIsSlow() throws Exception {
+  void dialsToNewDestinationsAreRateLimited() throws Exception {
     int dialled = 0;
     for (int host = 0; host < 250; host++) {
       dialled += permits(peer(), "198.51.100." + host, 22) ? 1 : 0;
@@ -81,7 +81,7 @@ class DialPolicyTest {
   }
 
   @Test
-  void successGivesTheBudgetBack() throws Exception {
+  void successfulDialIsRefundedToTheDialBudget() throws Exception {
     PeerId peer = peer();
     for (int dial = 0; dial < 3 * DialPolicy.FAILURES_FREE; dial++) {
       assertThat(permits(peer, "198.51.100.7", 4001)).isTrue();

@@ -24,7 +24,7 @@ class DuplicateIdentityTest {
   }
 
   @Test
-  void laterProcessLearnsItWhenItDialsTheEarlierOne() throws IOException {
+  void laterProcessDetectsTheDuplicateIdentityWhenItDialsTheEarlierOne() throws IOException {
     Host earlier = withKey();
     Host later = withKey();
 
@@ -36,7 +36,7 @@ class DuplicateIdentityTest {
   }
 
   @Test
-  void laterProcessLearnsItWhenTheEarlierOneDials() throws IOException {
+  void laterProcessDetectsTheDuplicateIdentityWhenTheEarlierOneDials() throws IOException {
     Host earlier = withKey();
     Host later = withKey();
 
@@ -48,7 +48,7 @@ class DuplicateIdentityTest {
   }
 
   @Test
-  void laterProcessLearnsItFromACommonPeer() throws IOException {
+  void laterProcessLearnsOfTheDuplicateIdentityFromACommonPeer() throws IOException {
     Host earlier = withKey();
     Host later = withKey();
     Host other = hosts.start();
@@ -74,7 +74,7 @@ class DuplicateIdentityTest {
   }
 
   @Test
-  void statementAboutAnotherProcessStopsNoPeer() throws IOException {
+  void peerIsNotMarkedAsADuplicateByAReplayOfItsOwnStatement() throws IOException {
     Host victim = withKey();
     Host hostile = hosts.start();
     Hosts.connect(hostile, victim);

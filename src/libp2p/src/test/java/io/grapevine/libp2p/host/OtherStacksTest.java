@@ -21,7 +21,7 @@ class OtherStacksTest {
   }
 
   @Test
-  void protocolIsNegotiatedBeforeJsGetsData() throws IOException {
+  void protocolIsNegotiatedBeforeDataIsSentToAJsLibp2pPeer() throws IOException {
     AtomicInteger echoesOpened = new AtomicInteger();
     HostObserver observer =
         new HostObserver() {

@@ -63,7 +63,7 @@ class RelayTest {
   }
 
   @Test
-  void peersGoOnThroughAnotherRelayAndSayWhyWhenTheLastIsGone() throws Exception {
+  void peersFailOverToAnotherRelayAndReportWhenNoRelayCanReachThePeer() throws Exception {
     Host first = relay();
     Host second = relay();
     Host alice = hidden(first);
@@ -89,7 +89,7 @@ class RelayTest {
   }
 
   @Test
-  void directConnectionReplacesTheRelayedOneWhoseStreamsGoOn() throws Exception {
+  void directConnectionReplacesTheRelayedOneWithoutBreakingItsOpenStreams() throws Exception {
     Host relay = relay();
     Host alice = start(Relaying.CLIENT, builder -> builder);
     Host bob = start(Relaying.CLIENT, builder -> builder);
@@ -169,7 +169,7 @@ class RelayTest {
   }
 
   @Test
-  void hostWithRulesAboutAddressesTakesNoCircuits() throws Exception {
+  void hostWithDeniedNetworksDoesNotOfferTheRelayProtocols() throws Exception {
     List<NetworkRange> denied = List.of(NetworkRange.of("10.0.0.0/8"));
     Host strict = start(Relaying.CLIENT_AND_RELAY, builder -> builder.deniedNetworks(denied));
     Host other = hidden(strict);

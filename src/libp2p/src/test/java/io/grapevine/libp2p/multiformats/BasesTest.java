@@ -71,7 +71,7 @@ class BasesTest {
   }
 
   @Test
-  void basesRefuseTextsThatNoEncoderWrites() {
+  void base32RefusesImpossibleLengthsAndNonZeroTrailingBits() {
     // impossible lengths, then left-over bits that are not zero
     for (String text : new String[] {"a", "aaa", "aaaaaa", "mz", "mzxr", "mzxw7"}) {
       assertThatThrownBy(() -> Base32.decode(text)).as(text).isInstanceOf(MalformedException.class);

@@ -91,14 +91,14 @@ class MultistreamSelectTest {
   }
 
   @Test
-  void wordsOfTheProtocolAreNoProtocols() {
+  void reservedMessagesAreNotAcceptedAsProtocolIds() {
     assertThatThrownBy(
             () -> MultistreamSelect.answer(input(HEADER, "\u0003ls\n\u0001\n"), sent, id -> true))
         .isInstanceOf(EOFException.class);
   }
 
   @Test
-  void answerToAHeaderThatComesAloneIsTheHeader() {
+  void responderSendsItsHeaderWithoutWaitingForAProposal() {
     assertThatThrownBy(() -> MultistreamSelect.answer(input(HEADER, ""), sent, id -> true))
         .isInstanceOf(EOFException.class);
     assertThat(sent.toByteArray()).isEqualTo(HEADER);
@@ -162,7 +162,7 @@ class MultistreamSelectTest {
   }
 
   @Test
-  void nonsenseIsNotProposed() {
+  void invalidProposalListIsRefused() {
     List<String> many = IntStream.range(0, 33).mapToObj(i -> "/p/" + i).toList();
     for (List<String> proposals :
         List.of(List.<String>of(), many, List.of(""), List.of("na"), List.of("/a\n/b"))) {

@@ -50,7 +50,7 @@ class PreSharedKeyTest {
         "/key/swarm/psk/1.0.0/\n/bin/\n" + KEY,
         "/key/swarm/psk/2.0.0/\n/base16/\n" + KEY
       })
-  void anythingElseIsRefused(String text) {
+  void malformedKeyFileIsRefused(String text) {
     assertThatThrownBy(() -> PreSharedKey.parseAll(text)).isInstanceOf(MalformedException.class);
   }
 

@@ -42,7 +42,7 @@ class OutgoingQueueTest {
   }
 
   @Test
-  void messagesOutliveAStreamThatIsLeft() throws InterruptedException {
+  void queuedMessagesMoveToTheNextStreamAfterAGracefulClose() throws InterruptedException {
     OutgoingQueue queue = queue(100, 1 << 20, 10);
     int number = queue.reset();
     queue.accept();
@@ -63,7 +63,7 @@ class OutgoingQueueTest {
   }
 
   @Test
-  void leaveIgnoresAnEarlierStream() {
+  void finishingAnEarlierStreamHasNoEffect() {
     OutgoingQueue queue = queue(100, 1 << 20, 10);
     int number = queue.reset();
     queue.reset();
@@ -147,7 +147,7 @@ class OutgoingQueueTest {
   }
 
   @Test
-  void tooMuchControlBreaksTheStream() throws InterruptedException {
+  void controlQueueOverflowAbortsTheStream() throws InterruptedException {
     OutgoingQueue queue = open(100, 1 << 20, 2);
     queue.addControl(CONTROL);
     queue.addControl(CONTROL);
@@ -184,7 +184,7 @@ class OutgoingQueueTest {
   }
 
   @Test
-  void acceptAfterABreakHasNoEffect() throws InterruptedException {
+  void acceptAfterAnAbortHasNoEffect() throws InterruptedException {
     OutgoingQueue queue = queue(10, 1 << 20, 10);
     queue.reset();
     queue.abort();

@@ -71,7 +71,7 @@ class AddressScopeTest {
         "/ip6/::ffff:169.254.169.254/tcp/80",
         "/dns4/internal.example.com/tcp/4001"
       })
-  void addressThatIsNoPlaceOfAPeerIsNotDialled(String text) {
+  void specialOrUnsupportedAddressIsNotDialled(String text) {
     assertThat(AddressScope.of(List.of(LOOPBACK)).admits(address(text))).isFalse();
     assertThat(AddressScope.of(List.of(PRIVATE)).admits(address(text))).isFalse();
   }
@@ -106,8 +106,7 @@ class AddressScopeTest {
   }
 
   @Test
-  void manyIpv4AddressesDisplaceNeitherIpv6NorRelaysWhichNeedToBeInScope()
-      throws MalformedException {
+  void ipv6AndInScopeRelayAddressesAreNotDisplacedByManyIpv4Addresses() throws MalformedException {
     String behind = "/tcp/4001/p2p/QmYyQSo1c1Ym7orWxLYvCrM2EmxFTANf8wXmmE7DWjhx5N/p2p-circuit";
     Multiaddr ipv6 = Multiaddr.parse("/ip6/2001:db8::1/tcp/4001");
     Multiaddr relayed = Multiaddr.parse("/ip4/203.0.113.7" + behind);

@@ -28,7 +28,7 @@ class ByteBudgetTest {
   }
 
   @Test
-  void oneHolderGetsItsMaximum() {
+  void singlePeerCanUseUpToThePerPeerLimit() {
     ByteAccount account = budget.open(peer(1));
     assertThat(account.allows(400 * KIB)).isTrue();
     assertThat(account.allows(401 * KIB)).isFalse();
@@ -76,7 +76,7 @@ class ByteBudgetTest {
   }
 
   @Test
-  void greedyPeersLeaveRoomForTheNextOneAndNeverPassTheBudget() {
+  void greedyPeersLeaveCapacityForANewPeerAndNeverExceedTheBudget() {
     Randomised.runs(50)
         .check(
             random -> {

@@ -79,7 +79,7 @@ class ResourcesTest {
   }
 
   @Test
-  void roomIsCheckedWithoutAPermit() throws Exception {
+  void connectionLimitCanBeCheckedWithoutAcquiringAPermit() throws Exception {
     resources.requireConnection(false);
     assertThat(resources.snapshot()).isEqualTo(NOTHING);
     take(3, () -> resources.connection(peer(held.size()), Optional.empty()));

@@ -76,7 +76,7 @@ class ReceiveWindowTest {
   }
 
   @Test
-  void windowMakesRoomForOthersWhenAStreamEnds() {
+  void windowCapacityIsReleasedToOtherStreamsWhenAStreamEnds() {
     for (int i = 0; i < 8; i++) {
       YamuxStream stream = pair.open();
       carry(stream, 16 << 20, 0);

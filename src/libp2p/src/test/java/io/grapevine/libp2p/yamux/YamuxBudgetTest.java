@@ -20,7 +20,7 @@ class YamuxBudgetTest {
   private final List<YamuxEvent> listenerEvents = new ArrayList<>();
 
   @Test
-  void sessionResetsTheStreamWhoseBytesDoNotFitAndNoOther() {
+  void sessionResetsOnlyTheStreamThatExceedsTheMemoryBudget() {
     most = 100 * KIB;
     YamuxStream small = open();
     YamuxStream large = open();
@@ -64,7 +64,7 @@ class YamuxBudgetTest {
   }
 
   @Test
-  void sessionLimitsWritesToItsMemoryAndReportsRoom() {
+  void sessionLimitsWritesToItsMemoryBudgetAndSignalsWhenWritableAgain() {
     YamuxStream stream = open();
     send(stream, 1);
     YamuxStream answer = accepted();

@@ -160,7 +160,7 @@ class YamuxSessionTest {
   }
 
   @Test
-  void sessionGivesEveryStreamRoomEvenWhenOthersFillTheSession() {
+  void sessionGuaranteesEveryStreamAMinimumBufferEvenWhenItIsFull() {
     YamuxPair small = new YamuxPair(SMALL);
     for (int i = 0; i < 2; i++) {
       small.open().write(buffer, 0, 8192);
@@ -296,7 +296,7 @@ class YamuxSessionTest {
   }
 
   @Test
-  void sessionResetsAStreamThatCrossesItsGoodbyeAndCountsNoLimit() {
+  void sessionResetsAStreamOpenedDuringItsGoAwayWithoutReportingARefusal() {
     pair.listener.goAway();
     pair.open().finish();
     pair.exchange();

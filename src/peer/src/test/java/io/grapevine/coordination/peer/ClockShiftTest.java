@@ -53,7 +53,7 @@ class ClockShiftTest {
   }
 
   @Test
-  void endsOfTimeStayWhereTheyAre() {
+  void minimumAndMaximumInstantsAreNotShifted() {
     List<SchedulerEffect> effects =
         List.of(
             new SchedulerEffect.Notify(new JobEvent.Deferred(job(1), Instant.MIN, Instant.MAX)));

@@ -130,7 +130,7 @@ class DurabilityTest {
   }
 
   @Test
-  void cancellationThatTheDiskHasHeldUpNamesItAlsoIfItWorksAgain() {
+  void cancellationBlockedByAFullDiskReportsThatFaultEvenAfterRecovery() {
     store.holding(JobEvent.Concluded.class);
     Job job = bench.submit("hello");
     bench.awardTo(peer(1), job);

@@ -112,7 +112,7 @@ class PeerCoordinationRequesterTest {
   }
 
   @Test
-  void slotThatComesTooLateForOneJobGoesToTheNext() throws InterruptedException {
+  void lateBidForACancelledJobIsUsedForTheNextJob() throws InterruptedException {
     Job job = bench.submit("hello");
     bench.network.sent(Offer.class);
     bench.peer.cancel(job.id(), "");

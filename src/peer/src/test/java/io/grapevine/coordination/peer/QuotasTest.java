@@ -48,7 +48,7 @@ class QuotasTest {
   }
 
   @Test
-  void clientMayFillOnlyAsMuchDiskAsItLeavesFreeAboveTheReserve() {
+  void clientMayUseAtMostHalfOfTheAvailableDiskSpaceAboveTheReserve() {
     Size tenMebibytes = new Size(1, 10 << 20);
     assertThat(refusalOnDisk(128 + 11, tenMebibytes)).isEmpty();
     assertThat(refusalOnDisk(128 + 10, tenMebibytes))
@@ -59,7 +59,7 @@ class QuotasTest {
   }
 
   @Test
-  void reserveOfTheDiskTakesNoNewJob() {
+  void newJobIsRefusedWhenOnlyTheDiskReserveIsFree() {
     assertThat(refusalOnDisk(129, Size.ZERO)).isEmpty();
     assertThat(refusalOnDisk(128, Size.ZERO))
         .contains(new Submission.StorageUnavailable(StoreFault.FULL, Duration.ofSeconds(10)));

@@ -306,7 +306,7 @@ abstract class ScheduledJobsContract {
   }
 
   @Test
-  void failureCancelsTheWholeChainAndARetryRevivesNothing() {
+  void failureCancelsTheWholeChainAndARetryDoesNotRestoreTheSuccessors() {
     JobId first = requester.submit(JobOptions.builder().maxAttempts(1));
     JobId second = requester.submit(after(first));
     JobId third = requester.submit(after(second));
@@ -559,7 +559,7 @@ abstract class ScheduledJobsContract {
   }
 
   @Test
-  void tickMakesOneJobAlsoAcrossARestartAndMissedTicksMakeOneInAll() {
+  void tickCreatesOneJobAcrossARestartAndMissedTicksAreCoalesced() {
     putHourlySchedule();
     assertThat(tickAfter(HOUR.minusMillis(1))).isEmpty();
     List<JobId> first = tickAfter(Duration.ofMillis(1));
@@ -684,7 +684,7 @@ abstract class ScheduledJobsContract {
   }
 
   @Test
-  void scheduleGoesOnAfterTheClockWasAYearAhead() {
+  void scheduleResumesAfterTheClockWasAYearAhead() {
     putHourlySchedule();
     requester.succeed(tickAfter(YEAR).getFirst());
     assertThat(tickAfter(YEAR.negated())).hasSize(1);
@@ -701,7 +701,7 @@ abstract class ScheduledJobsContract {
   }
 
   @Test
-  void scheduleThatWasChangedWhileTheClockWasAheadGoesOn() {
+  void scheduleThatWasChangedWhileTheClockWasAheadResumes() {
     putSchedule("0 0 1 1 *");
     clock.jump(YEAR);
     putHourlySchedule();
@@ -726,7 +726,7 @@ abstract class ScheduledJobsContract {
   }
 
   @Test
-  void scheduleCountsSkippedTurnsAndIsStuckUntilItMakesAJob() {
+  void scheduleCountsSkippedTicksAndIsStuckUntilItCreatesAJob() {
     putSchedule(unserved(JobOptions.builder()), Schedule.Origin.CLIENT);
     JobId first = tickAfter(HOUR).getFirst();
     for (int turn = 1; turn <= 2; turn++) {
@@ -741,7 +741,7 @@ abstract class ScheduledJobsContract {
   }
 
   @Test
-  void pausedScheduleRunsOnlyByHandAndMakesUpForNoTurn() {
+  void pausedScheduleRunsOnlyManuallyAndDoesNotCatchUpOnMissedTicks() {
     putHourlySchedule();
     requester.schedules.setPaused(schedule(), true);
     putHourlySchedule();
@@ -790,7 +790,7 @@ abstract class ScheduledJobsContract {
   }
 
   @Test
-  void scheduleCancelsItsJobOnlyIfThatWasChangedAndHasNotStarted() {
+  void scheduleUpdateCancelsAnUnstartedJobOnlyIfTheJobDefinitionChanged() {
     putSchedule(unserved(JobOptions.builder()), Schedule.Origin.CLIENT);
     JobId mistyped = tickAfter(HOUR).getFirst();
     putSchedule(mail(JobOptions.builder()), Schedule.Origin.CLIENT);
@@ -1007,7 +1007,7 @@ abstract class ScheduledJobsContract {
   }
 
   @Test
-  void afterAnyWaitsForEveryEndAndDoesNotWeakenAfter() {
+  void afterAnyWaitsForAllPredecessorsToEndWhileAfterStillRequiresSuccess() {
     JobId failing = requester.submit(JobOptions.builder().maxAttempts(1));
     JobId batch = requester.submit(batch(at(HOUR)));
     JobId summary = requester.submit(JobOptions.builder().afterAny(List.of(failing, batch)));
@@ -1111,7 +1111,7 @@ abstract class ScheduledJobsContract {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void linkThatHasRecordedASuccessPassesAfterItsPredecessorIsDeleted(boolean isCancelledFirst)
+  void retryDropsTheDependencyOnAPredecessorThatSucceededAndWasDeleted(boolean isCancelledFirst)
       throws Exception {
     JobId predecessor = requester.submit(JobOptions.builder());
     JobId successor = requester.submit(at(HOUR).after(List.of(predecessor)));
@@ -1160,7 +1160,7 @@ abstract class ScheduledJobsContract {
   }
 
   @Test
-  void afterAnyRefusesNoRetryAndWaitsForTheLatestJobOfASeries() throws Exception {
+  void retryWithAfterAnyIsAlwaysAcceptedAndWaitsForTheLatestRetryOfAPredecessor() throws Exception {
     JobId dead = cancelled(at(HOUR));
     JobId deleted = cancelled(at(HOUR));
     JobId retried = cancelled(JobOptions.builder());
@@ -1175,7 +1175,7 @@ abstract class ScheduledJobsContract {
   }
 
   @Test
-  void retryNeedsTheSourceOfItsPayloadOnlyUntilThatIsPiped() throws Exception {
+  void retryNeedsThePayloadFromJobOnlyUntilItsResultHasBeenPiped() throws Exception {
     JobId source = requester.submit(JobOptions.builder());
     JobRequest piping =
         new JobRequest(

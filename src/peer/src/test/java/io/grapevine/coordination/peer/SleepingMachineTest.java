@@ -32,7 +32,7 @@ class SleepingMachineTest {
   }
 
   @Test
-  void timeoutStandsStillDuringSleepWhileStoredTimesGoOn() {
+  void timeoutPausesDuringSleepWhileStoredTimestampsFollowTheWallClock() {
     Job job = bench.submit("hello");
     slept.set(NIGHT);
     SchedulerEffect.Dial dial = bench.awardTo(peer(1), job);

@@ -51,7 +51,7 @@ class StallDetectorTest {
   }
 
   @Test
-  void slowProbesLeaveATenthOfASecondEachSoThatLeasesStillExpire() {
+  void slowProbeCountsAsAStallOnlyBeyond100MillisSoThatLeasesStillExpire() {
     long stalled = check(0);
     for (int second = 1; second <= 50; second++) {
       stalled += probeReturns(second * 1_000L);

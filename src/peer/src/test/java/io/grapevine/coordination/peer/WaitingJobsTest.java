@@ -36,7 +36,7 @@ class WaitingJobsTest {
   }
 
   @Test
-  void waitingJobStartsWhenThereIsRoom() {
+  void waitingJobStartsWhenAnActiveJobEnds() {
     Job first = active();
     Job second = accepted("a", Priority.NORMAL, null);
     await().atMost(LIMIT).until(() -> waits(second));

@@ -33,7 +33,7 @@ class FailedPartTest {
           new JobEvent.Submitted(job(1), START, spec(1, 3, Delivery.AT_LEAST_ONCE), peer(0)));
 
   @Test
-  void stackTraceIsNeverThatOfAnotherWorkerThanTheNamedOne() {
+  void stackTraceOfAnEarlierWorkerIsNotAttributedToTheLatestOne() {
     attempt(1, AttemptEnd.WORK_FAILED, BROKEN);
     assertThat(new FailedPart(part, "child 1").stackTrace()).contains("in stamp");
 

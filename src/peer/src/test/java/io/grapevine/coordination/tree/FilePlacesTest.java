@@ -60,7 +60,7 @@ class FilePlacesTest {
 
   @ParameterizedTest
   @CsvSource({"[1], /0", "[null], /1", "[null], /00", "[[null]], /0", "[nul, /0", "[null], /0 /0"})
-  void fileWithoutANullOfItsOwnIsRefused(String json, String places) {
+  void fileWithoutItsOwnNullPlaceholderIsRefused(String json, String places) {
     Content value = value(json, places.split(" "));
     assertThatIllegalArgumentException().isThrownBy(() -> FilePlaces.check(value));
   }
@@ -74,7 +74,8 @@ class FilePlacesTest {
 
   @ParameterizedTest
   @CsvSource({"1, 50000", "450, 1"})
-  void nullCostsLittleBelowLongNamesAndInDeepNesting(int depth, int nameLength) throws Exception {
+  void placeholderCheckAllocatesLittleDespiteLongNamesAndDeepNesting(int depth, int nameLength)
+      throws Exception {
     int nulls = 1_000;
     String opening = ("{'" + "n".repeat(nameLength) + "':").repeat(depth);
     Content value =

@@ -73,7 +73,7 @@ class MembershipTest {
   }
 
   @Test
-  void invitedMachineJoinsWithTheLineAlone() throws Exception {
+  void invitedMachineJoinsWithOnlyTheInvitationString() throws Exception {
     Machine anna = founder();
     Machine bert = joined("bert", Invitation.parse(anna.membership.invite(Rights.FULL).toLine()));
 
@@ -212,7 +212,7 @@ class MembershipTest {
   }
 
   @Test
-  void secondIdentityWithTheKeyGetsNothing() throws Exception {
+  void nonMemberWithTheNetworkKeyIsRefused() throws Exception {
     Machine anna = founder();
     Machine bert = invited("bert", anna);
     MembershipFile own = file("second");
@@ -268,7 +268,7 @@ class MembershipTest {
   }
 
   @Test
-  void removedAdministratorCannotDivideTheNetworkByAMemberThatWasOff() throws Exception {
+  void removedAdministratorCannotSplitTheNetworkThroughAMemberThatWasOffline() throws Exception {
     Machine anna = founder();
     Machine evil = invited("evil", anna);
     anna.membership.appoint(evil.id());
@@ -292,7 +292,7 @@ class MembershipTest {
   }
 
   @Test
-  void refusalNamesTheMachinesThatMay() throws Exception {
+  void refusedMembershipChangeNamesTheAdministratorsThatCanMakeIt() throws Exception {
     Machine anna = founder();
     Machine bert = invited("bert", anna);
     anna.membership.appoint(bert.id());
@@ -498,7 +498,7 @@ class MembershipTest {
   }
 
   @Test
-  void repeatedRemovalTakesNoRoom() throws Exception {
+  void repeatedRemovalIsRecordedOnlyOnce() throws Exception {
     Machine anna = founder();
     Machine bert = invited("bert", anna);
 
@@ -594,7 +594,7 @@ class MembershipTest {
   }
 
   @Test
-  void payeeIsTheMachineOrWhatHasAdmittedIt() throws Exception {
+  void payeeIsTheMachineItsPoolOrTheDeploymentDependingOnHowItJoined() throws Exception {
     Machine requester = pod("requester");
     Machine pod = pod("pod");
     Machine single = invited("gpus", requester);
@@ -642,7 +642,7 @@ class MembershipTest {
   }
 
   @Test
-  void invitationOfAClusterHasNothingThatSignsForADelegate() throws Exception {
+  void clusterInvitationContainsNoKeyThatCanSignADelegation() throws Exception {
     Machine pod = pod("pod");
     Invitation invitation = pod.membership.invite(GPUS);
     Machine evil = joined("evil", invitation);

@@ -41,7 +41,7 @@ class AnnouncementCodecTest {
   }
 
   @Test
-  void obstaclesArriveAsFarAsTheyFit() throws Exception {
+  void obstaclesAreTruncatedToTheAnnouncementSizeLimit() throws Exception {
     Map<String, String> attributes = new TreeMap<>();
     Map<WorkType, String> obstacles = new TreeMap<>();
     for (int i = 0; i < Attributes.MAX_COUNT; i++) {

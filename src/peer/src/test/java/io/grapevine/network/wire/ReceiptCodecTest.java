@@ -33,7 +33,7 @@ class ReceiptCodecTest {
   private static final int MAX_BYTES = 6_144;
 
   @Test
-  void receiptThatLeavesNoRoomForItsOutcomeIsMalformed() {
+  void receiptTooLargeToFitIntoAnOutcomeIsMalformed() {
     assertThatThrownBy(() -> ReceiptCodec.open(padded(MAX_BYTES + 1)))
         .isInstanceOf(MalformedException.class);
   }

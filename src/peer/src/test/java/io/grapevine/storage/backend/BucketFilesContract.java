@@ -228,7 +228,7 @@ abstract class BucketFilesContract extends JobFilesContract {
   }
 
   @Test
-  void restoredRowWithoutItsObjectSwallowsNoUploadPayloadOrResult() throws IOException {
+  void fileWhoseObjectIsMissingIsStoredAgainByAnUploadPayloadOrResult() throws IOException {
     for (String name : List.of("named", "uploaded", "a", "A")) {
       store.files().upload("ada", blob(name));
       lose(blob(name));

@@ -256,7 +256,7 @@ abstract class JobFilesContract {
   }
 
   @Test
-  void bodyAboveTheLimitPushesOutNoOtherFileAndNoJob() {
+  void payloadAboveTheSizeLimitEvictsNoOtherFileOrJob() {
     run("ada", "a", DONE);
     run("ada", "b", Content.of(Content.BINARY, new byte[3 * SIZE]));
     List<JobId> deleted = new ArrayList<>();
@@ -393,7 +393,7 @@ abstract class JobFilesContract {
   }
 
   @Test
-  void retryOfATreeThatHasLostAFileBeginsAnew() throws Exception {
+  void retryOfAJobTreeWithALostFileRestartsFromTheRoot() throws Exception {
     JobId tree = failedTree();
     assertThat(retain(1, AFTER_THE_HOUR)).containsExactly("video");
     answer("video", children(child("a")));

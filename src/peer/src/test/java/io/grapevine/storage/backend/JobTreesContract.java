@@ -279,7 +279,7 @@ abstract class JobTreesContract {
   }
 
   @Test
-  void requesterThatWasFrozenAmidAPortionStoresNothing() {
+  void parentStepOfAFrozenRequesterStoresNothingAfterAConcurrentStep() {
     JobId parent = waiting(split(UNSERVED));
     ChildPolicy frozen = before("entry", () -> turn(parent, policy()));
 
@@ -674,7 +674,7 @@ abstract class JobTreesContract {
   }
 
   @Test
-  void retryThatIsCancelledBetweenTwoPortionsLosesNoSuccessOfEither() throws Exception {
+  void retryCancelledWhileCreatingItsChildrenKeepsAllSucceededChildren() throws Exception {
     tend();
     int count = ParentStep.MAX_CHILDREN_PER_STEP + 1;
     failing.add("1");

@@ -98,7 +98,7 @@ class PostgresLockedRowsTest {
   }
 
   @Test
-  void lockedPredecessorHoldsUpOnlyItsOwnArrival() throws SQLException {
+  void lockedPredecessorBlocksOnlyItsOwnSuccessor() throws SQLException {
     finish(submitted(1), 1);
     finish(submitted(2), 2);
     store.relay(submitted(3, "ada", options -> options.afterAny(List.of(job(1)))), null).join();
@@ -174,7 +174,7 @@ class PostgresLockedRowsTest {
   }
 
   @Test
-  void arrivalThatSharesItsCommitWithAPassIsLeftForTheNextOne() {
+  void successorInsertedInTheTransactionOfAPromotionPassIsPromotedByTheNextPass() {
     finish(submitted(1), 1);
     var entry = submitted(2, "ada", options -> options.afterAny(List.of(job(1))));
     var row = new JobInserts.NewJob(Job.submitted(entry), HistoryText.line(0, entry), null, false);

@@ -217,7 +217,7 @@ class QueryPlansTest {
   }
 
   @Test
-  void outlookReadsOnlyTheFirstScheduleAndTheStuckOnes() {
+  void scheduleOutlookQueryReadsOnlyTheNextDueAndTheStuckSchedules() {
     String outlook =
         TestSql.statements("schedules/schedules.sql", Dialect.SQLITE).get("outlook").text();
     try (Database database = Database.open(DatabaseConfig.of(Database.MEMORY))) {

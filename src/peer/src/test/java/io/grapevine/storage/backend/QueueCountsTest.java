@@ -69,7 +69,7 @@ class QueueCountsTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
-  void jobThatEndsDuringACountIsTakenAwayOnce(int statement) {
+  void jobThatEndsDuringACountIsSubtractedOnce(int statement) {
     store();
     countWhile(
         statement,

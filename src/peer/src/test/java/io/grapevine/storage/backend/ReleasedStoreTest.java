@@ -308,7 +308,7 @@ class ReleasedStoreTest {
   }
 
   @Test
-  void filesAreCountedAndOnlyTheSpentOneIsDeleted() {
+  void filesAreCountedAndOnlyTheOneNoLongerNeededIsDeleted() {
     try (Database database = Database.open(DatabaseConfig.of(url));
         SqlJobStore store = open(database)) {
       var _ = storageOf(store).maintenance.fileRetention().apply();

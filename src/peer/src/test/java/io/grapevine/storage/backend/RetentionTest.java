@@ -95,7 +95,7 @@ abstract class RetentionTest {
   }
 
   @Test
-  void surplusKeysOfDeletedJobsGoOldestFirstButNeverWithinAnHour() {
+  void excessIdempotencyKeysOfDeletedJobsAreDeletedOldestFirstAfterAnHour() {
     for (int number = 1; number <= 3; number++) {
       store
           .admit(submitted(number), new JobRequest.Key("k" + number, Digest.of(new byte[1])), null)
@@ -212,7 +212,7 @@ abstract class RetentionTest {
   }
 
   @Test
-  void floodOfOneClientPushesOutOnlyItsOwnJobs() {
+  void clientWithTooManyJobsEvictsOnlyItsOwnJobs() {
     for (int i = 1; i <= 10; i++) {
       submit(i, i <= 2 ? "ann" : "mallory");
       store.append(refused(i), null).join();
@@ -374,7 +374,7 @@ abstract class RetentionTest {
   }
 
   @Test
-  void predecessorStaysUntilItsSuccessorHasHeardOfItsEnd() {
+  void predecessorIsKeptUntilItsSuccessorHasBeenPromoted() {
     store.admit(submitted(1), null, null).join();
     store.enqueue(successor(2, 1), null).join();
     succeed(1);

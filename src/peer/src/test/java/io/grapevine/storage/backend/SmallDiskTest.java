@@ -96,7 +96,7 @@ class SmallDiskTest {
 
   @ParameterizedTest
   @CsvSource({"true, 134217728", "false, 134217728", "false, 1048576"})
-  void treeThatNeverFitsFailsAloneAndGivesUpItsPartsButNotItsPayload(
+  void treeTooLargeForTheDiskFailsAloneAndFreesItsPartsButKeepsItsPayload(
       boolean isWorkerRemote, long reserve) throws Exception {
     try (var world = new SmallDiskWorld(directory, isWorkerRemote, 2, reserve)) {
       JobId giant = world.submit("ada", video(4, Plan.leaf(5, 40))).orElseThrow();
@@ -128,7 +128,7 @@ class SmallDiskTest {
   }
 
   @Test
-  void treeThatNeverFitsFailsNoOtherItemOfItsBatchAndAloneSplitsAgainInARetry() throws Exception {
+  void treeTooLargeForTheDiskIsTheOnlyBatchItemThatFailsAndIsRetried() throws Exception {
     try (var world = new SmallDiskWorld(directory, true, 1, 128 << 20)) {
       List<Plan> items = new ArrayList<>(List.of(video(15, Plan.leaf(1, 10))));
       items.addAll(Collections.nCopies(3, video(1, Plan.leaf(12, 12))));
@@ -181,7 +181,7 @@ class SmallDiskTest {
   }
 
   @Test
-  void cancelledTreeThatWasTooLargeHoldsBackNoBatchOnTheEmptyDisk() throws IOException {
+  void cancelledOversizedTreeDoesNotBlockLaterBatches() throws IOException {
     try (var world = new SmallDiskWorld(directory, true, 1, 128 << 20)) {
       JobId giant = world.submit("ada", video(2, Plan.leaf(SPACE, 1))).orElseThrow();
       world.runUntil(() -> world.store.treeOrder().waitOf(world.job(giant).spec()).isPresent());

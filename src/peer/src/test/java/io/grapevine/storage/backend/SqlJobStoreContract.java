@@ -184,7 +184,7 @@ abstract class SqlJobStoreContract extends JobStoreContract {
 
   /** PostgreSQL refuses NUL characters, and its driver unpaired surrogates. */
   @Test
-  void textOfAPeerThatNoDatabaseTakesIsReplaced() {
+  void textWithNulOrUnpairedSurrogatesIsSanitisedBeforeItIsStored() {
     SqlJobStore first = reopened();
     first
         .admit(

@@ -69,7 +69,7 @@ class SqliteJobFilesTest extends JobFilesContract {
   }
 
   @Test
-  void parentWithoutRoomSaysSoAndFailsRetryablyAfterTenMinutes() throws Exception {
+  void parentWithoutDiskSpaceReportsItAndFailsRetryablyAfterTenMinutes() throws Exception {
     answer(
         "video",
         children(new Child(TYPE, Content.of(Content.BINARY, blob("body")), JobOptions.DEFAULTS)));
@@ -97,7 +97,7 @@ class SqliteJobFilesTest extends JobFilesContract {
   }
 
   @Test
-  void diskNearItsReserveCostsSuccessesOnlyTheirPayloads() {
+  void lowDiskSpaceEvictsOnlyThePayloadsOfSucceededJobs() {
     run("ada", "a", file("A"));
     run("ada", "dead", FAILURE);
     leaveMebibytesFree(200);

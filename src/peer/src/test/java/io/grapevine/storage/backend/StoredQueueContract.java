@@ -175,7 +175,7 @@ abstract class StoredQueueContract {
   }
 
   @Test
-  void rowThatTheMemoryLacksContinuesAfterALostConnection() {
+  void jobThatADatabaseFailoverRevertsToUnfinishedIsRecovered() {
     store.own(owner);
     store.admit(submitted(1), null, null).join();
     String history =
@@ -246,7 +246,7 @@ abstract class StoredQueueContract {
   }
 
   @Test
-  void scanAlwaysSeesPlainJobsAndNamesTheLanesOfTheSameClientThatItMayMiss() {
+  void limitedLaneScanAlwaysFindsPlainJobsAndReportsLanesBeyondItsLimit() {
     List<JobEvent.Submitted> pinned =
         IntStream.rangeClosed(2, 451)
             .mapToObj(i -> submitted(i, "ada", options -> options.workers(Set.of(peer(i)))))

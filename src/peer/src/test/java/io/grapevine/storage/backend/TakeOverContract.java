@@ -62,7 +62,7 @@ abstract class TakeOverContract {
   }
 
   @Test
-  void callbackIsLeftToItsLivingRequesterAndThenClaimedByOneOther() {
+  void callbackIsClaimedByExactlyOneOtherRequesterOnlyAfterItsOwnerStops() {
     JobStoreConfig longLease =
         JobStores.config(Duration.ofDays(9_999), 9, 1 << 20, Duration.ofHours(1));
     SqlJobStore owner = JobStores.open(database(), peer(1), longLease, InstantSource.system());
@@ -90,7 +90,7 @@ abstract class TakeOverContract {
   }
 
   @Test
-  void callbackOfARequesterThatSendsNoneIsLeftToTheOthersAtOnce() {
+  void callbackOfARequesterWithoutACallbackSenderCanBeClaimedByOthersAtOnce() {
     SqlJobStore embedded = requester(1);
     embedded.admit(StoredJobs.withCallback(submitted(1), "https://a.example"), null, null).join();
     embedded.append(refused(1), null).join();

@@ -12,7 +12,7 @@ class PostgresOutcomeLedgerTest extends SqlOutcomeLedgerContract {
   }
 
   @Test
-  void peersThatShareAStoreCountEachOutcomeOnceAndHearOfAll() {
+  void peersThatShareAStoreCountEachOutcomeOnceAndAreNotifiedOfAllOutcomes() {
     checkThatPeersShareTheLedger();
   }
 }

@@ -89,7 +89,7 @@ class DialectTest {
   @ParameterizedTest
   @ValueSource(
       strings = {"08006", "28P01", "28000", "3D000", "53300", "57P03", "58030", "25006", "25P03"})
-  void serverThatRefusesConnectionsIsAway(String state) {
+  void refusedConnectionIsClassifiedAsUnavailable(String state) {
     assertThat(Dialect.POSTGRESQL.classify(new SQLException("no", state)))
         .isEqualTo(Dialect.FailureKind.UNAVAILABLE);
   }

@@ -60,7 +60,7 @@ class SqliteDatabaseTest extends DatabaseContract {
 
   @Test
   @Tag("slow")
-  void freePagesCountAsRoomButTheLogDoesNot() {
+  void freePagesCountAsFreeDiskSpaceButTheWalDoesNot() {
     Path file = directory.resolve("room.db");
     String fill = "INSERT INTO store_facts VALUES ('a', zeroblob(10000000))";
     try (Database database = Database.open(DatabaseConfig.of("jdbc:sqlite:" + file))) {

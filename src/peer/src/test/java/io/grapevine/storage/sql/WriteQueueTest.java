@@ -18,7 +18,7 @@ class WriteQueueTest {
   private final WriteQueue queue = new WriteQueue(1_000, 1 << 20);
 
   @Test
-  void lazyWriteGoesWithTheNextAwaitedOne() throws Exception {
+  void lazyWriteIsGroupedWithTheNextAwaitedWrite() throws Exception {
     Waiting first = behind();
     Waiting second = behind();
     Waiting third = awaited();
@@ -50,7 +50,7 @@ class WriteQueueTest {
   }
 
   @Test
-  void lazyWriteGoesAloneAfterAWhile() throws Exception {
+  void lazyWriteIsFlushedAloneAfterItsDelay() throws Exception {
     Waiting alone = behind();
     offer(alone);
 
@@ -58,7 +58,7 @@ class WriteQueueTest {
   }
 
   @Test
-  void shortestDelayDecidesWhenTheGroupLeaves() throws Exception {
+  void groupIsFlushedAfterTheShortestDelayOfItsWrites() throws Exception {
     Waiting before = new Waiting(_ -> {}, 1, Duration.ofDays(1), new CompletableFuture<>());
     Waiting lazy = behind();
     Waiting after = new Waiting(_ -> {}, 1, Duration.ofDays(1), new CompletableFuture<>());

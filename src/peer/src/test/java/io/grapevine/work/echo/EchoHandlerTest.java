@@ -142,7 +142,7 @@ class EchoHandlerTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"2", "2.0", "2e0"})
-  void failFirstFailsOnlySoManyAttempts(String count) {
+  void failFirstFailsOnlyTheGivenNumberOfAttempts(String count) {
     JobId job = JobId.at(1, 2, 3);
 
     assertThat(

@@ -59,7 +59,7 @@ class LargeJsonTest {
   }
 
   @Test
-  void onlyValuesThatTheSchemaReadsHaveWeight() {
+  void memoryEstimateCountsOnlyValuesThatTheSchemaReads() {
     Bytes text = offHeap(json("{'a':'" + "x".repeat(100_000) + "','b':'y'}"));
 
     assertThat(weigh(text, "{'properties':{'a':{'type':'string'},'b':{'pattern':'y'}}}"))

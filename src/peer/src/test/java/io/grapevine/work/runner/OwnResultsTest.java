@@ -48,7 +48,7 @@ class OwnResultsTest {
   }
 
   @Test
-  void concurrentRunsNeedRoomTogether() {
+  void concurrentRunsNeedDiskSpaceForAllTheirResults() {
     disk.room = 2 * SIZE;
     disk.expiring = SIZE;
     assertThat(admits(2)).isTrue();
@@ -87,7 +87,7 @@ class OwnResultsTest {
   }
 
   @Test
-  void guessEvictsReleasedFilesButNoResults() {
+  void estimatedResultSizeEvictsReleasedFilesButNoResults() {
     disk.released = SIZE;
     disk.oldResults = SIZE;
     assertThat(admits(1)).isTrue();
@@ -111,7 +111,7 @@ class OwnResultsTest {
   }
 
   @Test
-  void runThatHadMoreRoomThanAllResultsEvictsNone() {
+  void runThatFilledTheDiskIsNotRetriedIfStoredResultsAreSmallerThanTheSpaceItHad() {
     disk.room = 600 << 20;
     disk.oldResults = 500 << 20;
 
@@ -119,7 +119,7 @@ class OwnResultsTest {
   }
 
   @Test
-  void runThatHadAllTheRoomFails() {
+  void runThatFilledTheDiskFailsIfNoMoreSpaceCanBeFreed() {
     disk.room = 1;
     disk.expiring = SIZE;
     assertThat(results.ranOut(JobSamples.job(1), true)).isFalse();
@@ -136,7 +136,7 @@ class OwnResultsTest {
   }
 
   @Test
-  void jobThatWritesWithoutEndHoldsUpNoOtherAndGetsMoreRoomOnce() {
+  void jobThatWritesEndlesslyBlocksNoOtherJobAndIsRetriedOnceWithMoreDiskSpace() {
     disk.room = SIZE;
     disk.expiring = 100 << 20;
     assertThat(results.ranOut(JobSamples.job(2), true)).isTrue();
@@ -146,7 +146,7 @@ class OwnResultsTest {
   }
 
   @Test
-  void errorAloneEvictsOnlyDisposableFiles() {
+  void outOfSpaceErrorWithoutAFullDiskEvictsOnlyDisposableFiles() {
     disk.room = SIZE;
     disk.released = 100 << 20;
     disk.oldResults = 100 << 20;

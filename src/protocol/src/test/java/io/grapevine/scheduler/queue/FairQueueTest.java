@@ -88,7 +88,7 @@ class FairQueueTest {
   // Lines
 
   @Test
-  void heldLineHoldsUpNoOther() {
+  void skippedQueueDoesNotBlockOtherQueues() {
     queue.add(job(1), ECHO, queue.newPlace(spec(Priority.HIGH)), 1);
     queue.add(job(2), ECHO, queue.newPlace(spec(Priority.NORMAL)), 1);
     queue.add(job(3), OTHER, queue.newPlace(spec(Priority.LOW)), 1);
@@ -117,7 +117,7 @@ class FairQueueTest {
 
   /** Compares the queue with a model that looks at every job. */
   @Test
-  void nextJobIsTheFirstOfTheOpenLines() {
+  void nextJobAlwaysComesFromAQueueThatIsNotSkipped() {
     List<Kind> kinds =
         IntStream.range(0, 4).mapToObj(type -> kindQueue("type-" + type, "c").kind()).toList();
     Randomised.runs(200)

@@ -44,7 +44,7 @@ class JobQueueTest {
   }
 
   @Test
-  void endedJobMakesRoomForTheNext() {
+  void finishedJobFreesCapacityForTheNextJob() {
     for (int number = 1; number <= 3; number++) {
       submit(number, 1);
     }

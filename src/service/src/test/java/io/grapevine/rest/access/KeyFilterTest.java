@@ -34,7 +34,7 @@ class KeyFilterTest {
   }
 
   @Test
-  void guesserLearnsNothingBeyondItsTurnsAndLocksOutNoKeyInUse() throws Exception {
+  void keyGuessingIsRateLimitedPerAddressWithoutLockingOutKeysInUse() throws Exception {
     Machine peer = new Machine(SHORT);
     assertThat(peer.status(SHORT, HERE)).isEqualTo(200);
     for (String address : List.of("127.0.0.2", "192.0.2.1", "2001:db8::1")) {

@@ -221,7 +221,7 @@ class BatchesTest extends RestTest {
   }
 
   @Test
-  void errorNamesTheItemThatDoesNotFitItsType() throws Exception {
+  void errorNamesTheItemThatDoesNotMatchItsSchema() throws Exception {
     service.answerNext(
         new Submission.InvalidPayload(List.of(new PayloadError("/16/url", "is missing"))));
     JsonNode problem =
@@ -281,7 +281,7 @@ class BatchesTest extends RestTest {
   }
 
   @Test
-  void parentThatCannotGoOnSaysWhy() throws Exception {
+  void blockedParentReportsItsWaitCause() throws Exception {
     service.given(submitted(ID));
     service.happens(new JobEvent.FannedOut(ID, JobSamples.START, null, null));
     service.givenTrees(

@@ -191,7 +191,7 @@ class SubmitJobTest extends RestTest {
   }
 
   @Test
-  void membersOfAnswersMayHaveDuplicates() throws Exception {
+  void duplicateJsonKeysAreAllowedOnlyInsideResponseOnlyFields() throws Exception {
     String form = "{\"result\":{\"json\":[{\"a\":1,\"a\":{\"b\":1,\"b\":2}}]},%s}";
 
     assertThat(submit(form.formatted("\"type\":\"echo\",\"payload\":{\"a\":1}")).statusCode())
@@ -458,7 +458,7 @@ class SubmitJobTest extends RestTest {
   }
 
   @Test
-  void preferWaitAnswersWithTheUnfinishedJobAtItsEnd() throws Exception {
+  void preferWaitReturnsTheUnfinishedJobWhenTheWaitExpires() throws Exception {
     HttpResponse<String> response = submit(ECHO, "Prefer", "wait=1");
 
     assertThat(response.statusCode()).isEqualTo(202);

@@ -26,7 +26,7 @@ class MembersTest extends RestTest {
   }
 
   @Test
-  void invitationHasTheLineToPaste() throws Exception {
+  void invitationResponseContainsTheInvitationString() throws Exception {
     HttpResponse<String> response = post("/api/v1/network/invitations", "{\"member\":true}");
 
     assertThat(response.statusCode()).isEqualTo(201);

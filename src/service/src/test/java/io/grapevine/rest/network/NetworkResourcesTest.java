@@ -150,7 +150,7 @@ class NetworkResourcesTest extends RestTest {
   }
 
   @Test
-  void workerSaysThroughWhomItIsReached() throws Exception {
+  void relayedWorkerIsListedWithItsRelay() throws Exception {
     service.know(peer(1, false, "echo"));
     PeerId worker = Peers.numbered(1);
     PeerId relay = Peers.numbered(9);

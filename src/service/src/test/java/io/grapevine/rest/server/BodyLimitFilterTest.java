@@ -24,7 +24,7 @@ class BodyLimitFilterTest {
       new BodyLimitFilter(new ClientMemory(15 * UNIT, Duration.ZERO));
 
   @Test
-  void slowBodiesOfOneClientLeaveRoomForAnother() throws Exception {
+  void slowBodiesOfOneClientLeaveMemoryForAnotherClient() throws Exception {
     send(
         5,
         (request, _) -> {

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class MachineCheckTest {
   @Test
-  void machineThatIsOffDutyIsInOrder(@TempDir Path data) {
+  void machineOutsideItsWorkingHoursGetsOnlyANote(@TempDir Path data) {
     List<Finding> found =
         new MachineCheck(
                 () -> JobStore.Health.FINE,

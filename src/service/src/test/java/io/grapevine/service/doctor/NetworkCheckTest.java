@@ -145,7 +145,7 @@ class NetworkCheckTest {
   }
 
   @Test
-  void wrongClockIsBlamedOnItsOwnerByBothSides() throws Exception {
+  void clockSkewIsAttributedToTheSameMachineByBothPeers() throws Exception {
     Machine nas = new Machine("nas");
     Machine pc = new Machine("pc");
     new Machine("laptop");

@@ -92,7 +92,7 @@ class CommandHandlerTest {
   }
 
   @Test
-  void formIsItsFileOnlyIfItHasNothingElse() throws Exception {
+  void formIsPassedAsItsFileOnlyIfItHasNoOtherField() throws Exception {
     CommandHandler copy = handler("cp", "{input}", "{output}.txt");
     Content lone = JobSamples.form("{\"any\":null}", "/any");
     Content mixed = JobSamples.form("{\"any\":null,\"size\":\"7\"}", "/any");
@@ -166,7 +166,7 @@ class CommandHandlerTest {
   /** Each program does what Tesseract, mogrify or pdflatex does. */
   @ParameterizedTest
   @ValueSource(strings = {"echo text >$2.txt", "echo text >$1", "echo text >page.pdf"})
-  void commandThatAnErrorAdvisesWorks(String script) throws Exception {
+  void commandSuggestedInAnErrorMessageWorks(String script) throws Exception {
     Path program = Files.writeString(folder.resolve("program"), "#!/bin/sh\n" + script);
     assertThat(program.toFile().setExecutable(true)).isTrue();
     CommandHandler naive =

@@ -27,7 +27,7 @@ class CircuitBreakerTest {
   }
 
   @Test
-  void lostJobRunsAloneUntilItIsAnsweredItself() {
+  void jobSuspectedOfACrashRunsAloneUntilItGetsAResponse() {
     Lock running = breaker.lockFor(job(9));
     running.lock();
     try {

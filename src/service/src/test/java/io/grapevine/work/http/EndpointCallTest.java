@@ -132,7 +132,7 @@ class EndpointCallTest {
   }
 
   @Test
-  void limitBeforeTheWorkThrottlesTheJob() {
+  void rateLimitResponseToTheFirstRequestThrottlesTheJob() {
     for (String answer : List.of("429 Slow down", "503 Busy\nRetry-After: 7")) {
       answers.add(answer);
       assertThatThrownBy(() -> run(TestContext.of("{}")))

@@ -197,7 +197,7 @@ class HttpForwardHandlerTest {
     "retry, true, WORK_FAILED, true",
     "mismatch, false, WORK_FAILED, true"
   })
-  void memberOfAnErrorDecidesWhatFollows(
+  void flagsInAnErrorResponseDetermineTheFailureCodeAndRetryability(
       String member, boolean value, FailureCode code, boolean retryable) {
     answer(
         500, Content.JSON, "{\"error\":\"no\",\"%s\":%s}".formatted(member, value).getBytes(UTF_8));
@@ -206,7 +206,7 @@ class HttpForwardHandlerTest {
   }
 
   @Test
-  void mismatchNamesTheSchemaThatBidsName() {
+  void mismatchFailureNamesTheSchemaThatTheWorkerAdvertises() {
     answer(422, Content.JSON, "{\"error\":\"no\",\"mismatch\":true}".getBytes(UTF_8));
     HttpForwardHandler handler = handler(url().toString());
     String schema =

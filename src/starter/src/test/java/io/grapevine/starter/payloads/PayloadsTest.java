@@ -316,7 +316,7 @@ class PayloadsTest {
   }
 
   @Test
-  void payloadOfDefaultValuesIsNotTakenForEmptied() {
+  void payloadWithOnlyDefaultValuesIsNotMistakenForDataLoss() {
     assertThat(read("{\"ratio\":0,\"count\":0}", Numbers.class)).isEqualTo(new Numbers(0, null, 0));
   }
 

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class LocalMachineTest {
   @Test
-  void hostNameIsMadeToFit() {
+  void hostNameIsSanitisedIntoAValidPeerName() {
     assertThat(LocalMachine.peerName("b\u00fcro.lan")).isEqualTo("b-ro.lan");
     assertThat(LocalMachine.peerName("x".repeat(80))).hasSize(63);
     assertThat(LocalMachine.peerName(" ")).isEqualTo("unnamed");

@@ -12,7 +12,7 @@ class GossipConfigTest {
   private final Duration history = times.heartbeat().multipliedBy(limits.historyWindows());
 
   @Test
-  void timesFitTogether() {
+  void defaultDurationsAreConsistentWithEachOther() {
     assertThat(times.seenFor())
         .as("an answer to IWANT must not be taken for a new message")
         .isGreaterThan(history);
@@ -35,7 +35,7 @@ class GossipConfigTest {
   }
 
   @Test
-  void meshLeavesRoomForPeersThatDialledUs() {
+  void defaultMeshSizesLeaveSlotsForInboundPeers() {
     MeshSizes mesh = MeshSizes.DEFAULT;
     assertThat(mesh.meshSize()).isBetween(mesh.minMeshSize(), mesh.maxMeshSize());
     assertThat(mesh.scoreRetained()).isLessThanOrEqualTo(mesh.meshSize());

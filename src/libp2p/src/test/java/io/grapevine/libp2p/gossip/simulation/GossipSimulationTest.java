@@ -72,7 +72,7 @@ class GossipSimulationTest {
   }
 
   @Test
-  void attackedNetworkExpelsPromisersAndForgers() {
+  void meshExpelsPeersThatBreakPromisesOrForgeMessages() {
     SimulationResult outcome = play(Scenario.attacked(1, 250, 0.2, ALL_KINDS).with(SHORT));
     MeshReport standing = outcome.standing();
 
