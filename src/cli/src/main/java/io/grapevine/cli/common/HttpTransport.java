@@ -47,6 +47,8 @@ final class HttpTransport implements AutoCloseable {
   /** Reads as much of a response as must arrive within the timeout. */
   interface ResponseReader<T> {
     /**
+     * Reads the response.
+     *
      * @param body a stream that the reader or its caller must close, which drops the connection
      *     unless the body was read to its end
      */
@@ -132,7 +134,7 @@ final class HttpTransport implements AutoCloseable {
       throws IOException {
     HttpEntity body = response.getEntity();
     return new FilterInputStream(body == null ? InputStream.nullInputStream() : body.getContent()) {
-      /** The client's own stream would read the rest of the body, which may never end. */
+      // The client's own stream would read the rest of the body, which may never end.
       @Override
       public void close() {
         call.cancel();
