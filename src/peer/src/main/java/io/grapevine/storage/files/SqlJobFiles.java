@@ -82,7 +82,7 @@ public final class SqlJobFiles implements JobFiles {
   }
 
   public <T> List<T> query(Sql query, RowMapper<T> mapper) {
-    return StoreFailures.read(database.query(query, mapper)::list);
+    return database.list(query, mapper);
   }
 
   // Writing

@@ -190,10 +190,8 @@ public final class JobWriter {
           written.prepare(batch, job.change());
           Change change = written.change();
           update(batch, change);
-          updates
-              .tables()
-              .files()
-              .use(batch, change.job().spec(), SqlJobFiles.Role.RESULT, change.result());
+          SqlJobFiles files = updates.tables().files();
+          files.use(batch, change.job().spec(), SqlJobFiles.Role.RESULT, change.result());
         };
     var _ =
         writer

@@ -51,6 +51,7 @@ import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.GroupWriter;
 import io.grapevine.storage.sql.KeyTakenException;
 import io.grapevine.storage.sql.Notifications;
+import io.grapevine.storage.sql.Sql;
 import io.grapevine.storage.sql.StoreFailures;
 import io.grapevine.storage.sql.Write;
 import java.sql.Connection;
@@ -298,17 +299,14 @@ public final class SqlJobStore implements JobStore {
 
   @Override
   public void requestCancellations(List<CancelRequested> requests) {
+    Sql cancel = tables.sql("cancel_job");
     Write write =
         batch -> {
           // Update the jobs in id order to avoid deadlocks with their owner, which usually uses the
           // same order.
           for (CancelRequested request :
               requests.stream().sorted(Comparator.comparing(CancelRequested::job)).toList()) {
-            batch.add(
-                tables
-                    .sql("cancel_job")
-                    .with("id", request.job())
-                    .with("reason", request.reason()));
+            batch.add(cancel.with("id", request.job()).with("reason", request.reason()));
           }
         };
     StoreFailures.await(writer.submit(write), CANCEL_TIMEOUT);
@@ -351,7 +349,7 @@ public final class SqlJobStore implements JobStore {
               .deleteSeries(
                   batch, batch.query(tables.sql("deletable_jobs").with("ids", ids), JobTables::id));
         };
-    JobDeletions.Deletion step = StoreFailures.join(writer.call(deletion));
+    JobDeletions.Deletion step = database.call(deletion);
     maintenance.counts().deadJobsChanged();
     for (JobId id : step.deleted()) {
       cache.remove(id);
@@ -613,13 +611,11 @@ public final class SqlJobStore implements JobStore {
     claims.start(ownership);
     database.notifications().subscribe(hint -> onHint(hint, ownership));
     // A database fail-over may also have lost committed outcomes, so clear the cache.
-    database
-        .writer()
-        .onReconnect(
-            () -> {
-              cache.clear();
-              claims.compareSoon();
-            });
+    writer.onReconnect(
+        () -> {
+          cache.clear();
+          claims.compareSoon();
+        });
     queue.lease().startRenewing(ownership, claims);
     queue.watch().start(ownership);
     maintenance.fileRetention().start();

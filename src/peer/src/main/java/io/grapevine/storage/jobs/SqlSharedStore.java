@@ -7,13 +7,7 @@ import io.grapevine.storage.sql.Notifications;
 import java.util.function.Consumer;
 
 /** Shares change notifications between the requesters on one PostgreSQL database. */
-final class SqlSharedStore implements SharedStore {
-
-  private final Database database;
-
-  SqlSharedStore(Database database) {
-    this.database = database;
-  }
+record SqlSharedStore(Database database) implements SharedStore {
 
   @Override
   public void watch(Consumer<JobId> changed, Runnable missed) {

@@ -266,10 +266,9 @@ public final class FileRetention implements Reclaimer, AutoCloseable {
 
   /** Runs a transaction, or returns empty if another requester is working on the files. */
   private <T> Optional<T> tryWithLock(GroupWriter.Call<T> work) {
-    GroupWriter.Call<Optional<T>> call =
+    return database.call(
         batch ->
-            StoreLock.BLOBS.tryAcquire(batch) ? Optional.of(work.runIn(batch)) : Optional.empty();
-    return StoreFailures.join(database.writer().call(call));
+            StoreLock.BLOBS.tryAcquire(batch) ? Optional.of(work.runIn(batch)) : Optional.empty());
   }
 
   private FileReview reviewIn(WriteBatch batch) {

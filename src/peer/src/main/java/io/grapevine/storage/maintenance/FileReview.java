@@ -106,21 +106,14 @@ final class FileReview {
   boolean reviewChanges() throws SQLException {
     List<Map.Entry<JobId, Long>> jobs =
         batch.query(
-            files.sql("next_changed_jobs").with("limit", BATCH_SIZE),
+            sql("next_changed_jobs").with("limit", BATCH_SIZE),
             (row, _) -> Map.entry(Columns.job(row, "job"), row.getLong("nonce")));
     int dependent =
         forEach(
-            files
-                .sql("dependent_uses")
+            sql("dependent_uses")
                 .with("jobs", jobs.stream().map(Map.Entry::getKey).toList())
                 .with("limit", BATCH_SIZE),
-            use ->
-                change(
-                    files
-                        .sql("make_use_due")
-                        .with("job", use.getBytes("job"))
-                        .with("digest", use.getBytes("digest"))
-                        .with("role", use.getString("role"))));
+            use -> change(ofUse("make_use_due", use)));
     send();
     if (dependent == BATCH_SIZE) {
       // Mark all dependent uses as due before reviewing any. A reviewed use may still depend on the
@@ -130,22 +123,15 @@ final class FileReview {
     jobs.forEach(
         it ->
             change(
-                files
-                    .sql("delete_changed_job")
-                    .with("job", it.getKey())
-                    .with("nonce", it.getValue())));
-    int due =
-        forEach(files.sql("due_uses").with("now", now).with("limit", BATCH_SIZE), this::review);
+                sql("delete_changed_job").with("job", it.getKey()).with("nonce", it.getValue())));
+    int due = forEach(sql("due_uses").with("now", now).with("limit", BATCH_SIZE), this::review);
     int deleted =
         forEach(
-            files.sql("next_changed_files").with("limit", BATCH_SIZE),
+            sql("next_changed_files").with("limit", BATCH_SIZE),
             file -> {
               touched.add(FileKey.of(file));
               change(
-                  files
-                      .sql("delete_changed_file")
-                      .with("digest", file.getBytes("digest"))
-                      .with("client", file.getString("client"))
+                  ofFile("delete_changed_file", FileKey.of(file))
                       .with("nonce", file.getLong("nonce")));
             });
     recount();
@@ -167,8 +153,7 @@ final class FileReview {
     }
     // The job's reference replaces the upload's temporary reference to the file, if there is one.
     change(
-        files
-            .sql("delete_use")
+        sql("delete_use")
             .with("job", SqlJobFiles.uploadsOf(use.getString("client")))
             .with("digest", use.getBytes("digest"))
             .with("role", Role.UPLOAD)
@@ -206,25 +191,15 @@ final class FileReview {
       throws SQLException {
     touched.add(FileKey.of(use));
     change(
-        files
-            .sql("set_state")
+        ofUse("set_state", use)
             .with("state", state.column())
             .with("review_at", reviewAt)
-            .with("depends_on", dependsOn)
-            .with("job", use.getBytes("job"))
-            .with("digest", use.getBytes("digest"))
-            .with("role", use.getString("role")));
+            .with("depends_on", dependsOn));
   }
 
   private void delete(ResultSet use) throws SQLException {
     touched.add(FileKey.of(use));
-    change(
-        files
-            .sql("delete_use")
-            .with("job", use.getBytes("job"))
-            .with("digest", use.getBytes("digest"))
-            .with("role", use.getString("role"))
-            .with("since", use.getLong("since")));
+    change(ofUse("delete_use", use).with("since", use.getLong("since")));
   }
 
   // Accounts
@@ -244,14 +219,11 @@ final class FileReview {
     for (FileKey key : touched) {
       CountedFile file = after.get(key);
       if (file == null) {
-        change(files.sql("delete_file").with("digest", key.digest()).with("client", key.client()));
+        change(ofFile("delete_file", key));
         unused.add(key.digest());
       } else if (!file.equals(before.get(key))) {
         change(
-            files
-                .sql("put_file")
-                .with("digest", key.digest())
-                .with("client", key.client())
+            ofFile("put_file", key)
                 .with("state", file.state().column())
                 .with("since", file.since())
                 .with("size", file.size()));
@@ -265,14 +237,12 @@ final class FileReview {
     growth.forEach(
         (account, bytes) -> {
           change(
-              files
-                  .sql("add_to_account")
+              sql("add_to_account")
                   .with("client", account.getKey())
                   .with("state", account.getValue().column())
                   .with("bytes", bytes));
           change(
-              files
-                  .sql("delete_empty_account")
+              sql("delete_empty_account")
                   .with("client", account.getKey())
                   .with("state", account.getValue().column()));
         });
@@ -281,9 +251,7 @@ final class FileReview {
   }
 
   private Map<FileKey, CountedFile> readTouched(String query) throws SQLException {
-    List<Sql> keys = new ArrayList<>();
-    touched.forEach(
-        it -> keys.add(files.sql(query).with("digest", it.digest()).with("client", it.client())));
+    List<Sql> keys = touched.stream().map(it -> ofFile(query, it)).toList();
     return batch.queryAll(keys, CountedFile::of).stream()
         .collect(Collectors.toMap(CountedFile::key, it -> it));
   }
@@ -301,7 +269,7 @@ final class FileReview {
    */
   List<Eviction> evict(Set<FileState> states, long target, long maxFileSize) throws SQLException {
     FileAccounts accounts =
-        new FileAccounts(batch.query(files.sql("accounts"), FileAccounts.Account::of));
+        new FileAccounts(batch.query(sql("accounts"), FileAccounts.Account::of));
     long surplus = accounts.bytes(states) - target;
     if (surplus <= 0) {
       return List.of();
@@ -311,17 +279,13 @@ final class FileReview {
     for (FileState state : EnumSet.copyOf(states)) {
       candidates.addAll(
           batch.query(
-              files
-                  .sql("oversized_file")
-                  .with("state", state.column())
-                  .with("max_size", maxFileSize),
+              sql("oversized_file").with("state", state.column()).with("max_size", maxFileSize),
               CountedFile::of));
     }
     if (candidates.isEmpty()) {
       candidates =
           batch.query(
-              files
-                  .sql("next_to_evict")
+              sql("next_to_evict")
                   .with("state", victim.state().column())
                   .with("client", victim.client())
                   .with("limit", EVICTIONS),
@@ -341,16 +305,12 @@ final class FileReview {
     for (Iterator<CountedFile> each = candidates.iterator();
         each.hasNext() && bytesLeft > 0 && rowsLeft > 0; ) {
       CountedFile file = each.next();
-      Digest digest = file.key().digest();
       Set<JobId> roots = new LinkedHashSet<>();
       Set<JobId> incomplete = new HashSet<>();
       rowsLeft -=
           forEach(
-              files
-                  .sql("evictable_uses")
+              ofFile("evictable_uses", file.key())
                   .with("fresh_after", now - MIN_KEPT_NANOS)
-                  .with("digest", digest)
-                  .with("client", file.key().client())
                   .with("limit", rowsLeft),
               use -> {
                 roots.add(Columns.job(use, "root"));
@@ -359,18 +319,11 @@ final class FileReview {
                     .ifPresent(incomplete::add);
                 delete(use);
               });
-      batch.execute(files.sql("forbid_reuse").with("jobs", incomplete));
+      batch.execute(sql("forbid_reuse").with("jobs", incomplete));
       send();
       // If a reference remains, the file is still needed. Reviewing that reference updates the
       // file's state, so that it is no longer an eviction candidate.
-      if (forEach(
-                  files
-                      .sql("any_use_of_file")
-                      .with("digest", digest)
-                      .with("client", file.key().client()),
-                  this::review)
-              == 0
-          && !roots.isEmpty()) {
+      if (forEach(ofFile("any_use_of_file", file.key()), this::review) == 0 && !roots.isEmpty()) {
         evicted.add(new Eviction(file.state(), file.size(), roots));
       }
       touched.add(file.key());
@@ -400,5 +353,20 @@ final class FileReview {
       batch.executeAll(rows);
     }
     changes.clear();
+  }
+
+  private Sql sql(String name) {
+    return files.sql(name);
+  }
+
+  private Sql ofFile(String name, FileKey file) {
+    return sql(name).with("digest", file.digest()).with("client", file.client());
+  }
+
+  private Sql ofUse(String name, ResultSet use) throws SQLException {
+    return sql(name)
+        .with("job", use.getBytes("job"))
+        .with("digest", use.getBytes("digest"))
+        .with("role", use.getString("role"));
   }
 }

@@ -241,43 +241,28 @@ public final class QueueCounts implements StoredQueue, AutoCloseable {
                 "SELECT predecessor FROM ${schema}.job_predecessors WHERE job = :job ORDER BY"
                     + " predecessor")
             .with("job", job);
-    return StoreFailures.read(
-        () -> {
-          List<JobId> unfinished =
-              database.query(predecessors, (row, _) -> Columns.job(row, "predecessor")).list();
-          return database
-              .query(
-                  database
-                      .sql(
-                          "SELECT waits_for, lane, wake_at FROM ${schema}.jobs WHERE id = :id AND"
-                              + " owner IS NULL")
-                      .with("id", job),
-                  (row, _) ->
-                      new Wait(
-                          Reason.valueOf(row.getString("waits_for")),
-                          row.getLong("lane"),
-                          Columns.instant(row, "wake_at"),
-                          unfinished))
-              .optional();
-        });
+    List<JobId> unfinished = database.list(predecessors, JobTables::id);
+    String wait =
+        "SELECT waits_for, lane, wake_at FROM ${schema}.jobs WHERE id = :id AND owner IS NULL";
+    return database.first(
+        database.sql(wait).with("id", job),
+        (row, _) ->
+            new Wait(
+                Reason.valueOf(row.getString("waits_for")),
+                row.getLong("lane"),
+                Columns.instant(row, "wake_at"),
+                unfinished));
   }
 
   public List<Queues.Ends> endsSince(Instant start, Duration period) {
-    return StoreFailures.read(
-        () ->
-            database
-                .query(
-                    tables
-                        .sql("count_recent_ends")
-                        .with("start", start)
-                        .with("period", period.toNanos()),
-                    (row, _) ->
-                        new Queues.Ends(
-                            new WorkType(row.getString("type")),
-                            row.getLong("period_index"),
-                            row.getBoolean("succeeded"),
-                            row.getLong("job_count")))
-                .list());
+    return database.list(
+        tables.sql("count_recent_ends").with("start", start).with("period", period.toNanos()),
+        (row, _) ->
+            new Queues.Ends(
+                new WorkType(row.getString("type")),
+                row.getLong("period_index"),
+                row.getBoolean("succeeded"),
+                row.getLong("job_count")));
   }
 
   /** Counts the idempotency keys of each client. Blocks on the database. */

@@ -220,8 +220,7 @@ public final class Retention implements AutoCloseable {
   public long protectedBytesOf(String client) {
     return database
         .query(
-            tables
-                .sql("spared_bytes")
+            sql("spared_bytes")
                 .with("client", client)
                 .with("spared_since", sparedSince())
                 .with("max_small_size", Bytes.MAX_ARRAY),
@@ -234,11 +233,8 @@ public final class Retention implements AutoCloseable {
   }
 
   private void deleteOld(Account account) {
-    long before =
-        Columns.nanos(
-            clock
-                .instant()
-                .minus(account.outcome.isDead() ? config.deadKeptFor() : config.keptFor()));
+    Duration keptFor = account.outcome.isDead() ? config.deadKeptFor() : config.keptFor();
+    long before = Columns.nanos(clock.instant().minus(keptFor));
     boolean mayHaveMore = account.oldest < before;
     while (mayHaveMore && !task.isClosed()) {
       mayHaveMore = deleteOldest(account, Long.MAX_VALUE, before, EVERYTHING).jobs() > 0;
@@ -246,7 +242,7 @@ public final class Retention implements AutoCloseable {
   }
 
   private void deleteReleased() {
-    Sql oldest = tables.sql("oldest_released").with("limit", JOBS_PER_WRITE);
+    Sql oldest = sql("oldest_released").with("limit", JOBS_PER_WRITE);
     boolean mayHaveMore = true;
     while (mayHaveMore && isDiskShort() && !task.isClosed()) {
       mayHaveMore = delete(finished(oldest)).jobs() == JOBS_PER_WRITE;
@@ -284,8 +280,7 @@ public final class Retention implements AutoCloseable {
       throws SQLException {
     List<Payload> oldest =
         batch.query(
-            tables
-                .sql("next_payloads")
+            sql("next_payloads")
                 .with("max_small_size", Bytes.MAX_ARRAY)
                 .with("spared_since", sparedSince)
                 .with("limit", JOBS_PER_WRITE),
@@ -297,8 +292,8 @@ public final class Retention implements AutoCloseable {
       sum += oldest.get(count).bytes();
     }
     List<JobId> ids = oldest.stream().limit(count).map(Payload::job).toList();
-    batch.execute(tables.sql("drop_payloads").with("payload", new byte[0]).with("jobs", ids));
-    batch.execute(tables.sql("discount_payloads").with("ids", ids));
+    batch.execute(sql("drop_payloads").with("payload", new byte[0]).with("jobs", ids));
+    batch.execute(sql("discount_payloads").with("ids", ids));
     return oldest.subList(0, count);
   }
 
@@ -343,21 +338,14 @@ public final class Retention implements AutoCloseable {
    */
   private long deleteKeys(String client, Duration minAge, long wanted) {
     Instant before = clock.instant().minus(minAge);
-    Sql any = tables.sql("has_old_keys").with("client", client).with("before", before);
+    Sql any = sql("has_old_keys").with("client", client).with("before", before);
     long deleted = 0;
     while (deleted < wanted
         && !task.isClosed()
         && !database.query(any, (_, _) -> true).list().isEmpty()) {
       long limit = Math.min(wanted - deleted, KEYS_PER_WRITE);
-      deleted +=
-          call(
-              batch ->
-                  batch.execute(
-                      tables
-                          .sql("delete_old_keys")
-                          .with("client", client)
-                          .with("before", before)
-                          .with("limit", limit)));
+      Sql delete = sql("delete_old_keys").with("client", client).with("before", before);
+      deleted += call(batch -> batch.execute(delete.with("limit", limit)));
     }
     return deleted;
   }
@@ -378,8 +366,7 @@ public final class Retention implements AutoCloseable {
       chunk =
           database
               .query(
-                  tables
-                      .sql("count_finished")
+                  sql("count_finished")
                       .with("max_small_size", Bytes.MAX_ARRAY)
                       .with("spared_since", sparedSince())
                       .with("last_outcome", last.outcome())
@@ -393,13 +380,7 @@ public final class Retention implements AutoCloseable {
         if (sum.oldest() != Long.MAX_VALUE) {
           Account account =
               accounts.computeIfAbsent(
-                  List.of(sum.countedAs(), sum.client()),
-                  _ ->
-                      new Account(
-                          sum.client(),
-                          JobStatus.valueOf(sum.countedAs()),
-                          Size.ZERO,
-                          sum.oldest()));
+                  List.of(sum.countedAs(), sum.client()), _ -> new Account(sum));
           account.size = account.size.plus(sum.size());
           account.oldest = Math.min(account.oldest, sum.oldest());
         }
@@ -419,8 +400,7 @@ public final class Retention implements AutoCloseable {
   private Size deleteOldest(Account account, long sparedSince, long before, Size surplus) {
     List<Finished> oldest =
         finished(
-            tables
-                .sql("oldest_finished")
+            sql("oldest_finished")
                 .with("outcome", account.outcome)
                 .with("client", account.client)
                 .with("oldest", account.oldest)
@@ -504,6 +484,10 @@ public final class Retention implements AutoCloseable {
         .single();
   }
 
+  private Sql sql(String name) {
+    return tables.sql(name);
+  }
+
   private <T> T call(GroupWriter.Call<T> call) {
     return StoreFailures.await(database.writer().call(call), WRITE_TIMEOUT);
   }
@@ -550,7 +534,7 @@ public final class Retention implements AutoCloseable {
   private static final class Account {
     final String client;
     final JobStatus outcome;
-    Size size;
+    Size size = Size.ZERO;
 
     /**
      * A lower bound on the finish time of this account's deletable jobs, so that the next query can
@@ -558,11 +542,10 @@ public final class Retention implements AutoCloseable {
      */
     long oldest;
 
-    Account(String client, JobStatus outcome, Size size, long oldest) {
-      this.client = client;
-      this.outcome = outcome;
-      this.size = size;
-      this.oldest = oldest;
+    Account(Sum first) {
+      this.client = first.client();
+      this.outcome = JobStatus.valueOf(first.countedAs());
+      this.oldest = first.oldest();
     }
   }
 }

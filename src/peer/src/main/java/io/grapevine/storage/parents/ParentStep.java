@@ -47,7 +47,6 @@ import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.GroupWriter;
 import io.grapevine.storage.sql.Sql;
-import io.grapevine.storage.sql.StoreFailures;
 import io.grapevine.storage.sql.Write;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -116,12 +115,8 @@ public final class ParentStep {
       return tables.database();
     }
 
-    /**
-     * Runs statements in the writer's transaction, so that its planner settings apply, and waits
-     * for the commit.
-     */
-    <T> T call(GroupWriter.Call<T> call) {
-      return StoreFailures.join(database().writer().call(call));
+    Sql sql(String name) {
+      return trees.sql(name);
     }
   }
 
@@ -186,22 +181,18 @@ public final class ParentStep {
    * @param isStalled whether the parent has been out of disk space for too long, and must fail
    */
   public static void takeStep(Context context, JobId id, boolean isStalled) throws IOException {
-    for (Row row :
-        context
-            .trees()
-            .query(context.trees().sql("load_parent").with("job", id), ParentStep::row)) {
+    Database database = context.database();
+    for (Row row : database.list(context.sql("load_parent").with("job", id), ParentStep::row)) {
       if (!row.requester().equals(context.self().toString())) {
         takeOver(context, id, row);
       } else if (row.isDeleted()) {
-        context
+        database
             .call(batch -> context.trees().deleteChildren(batch, id, context.clock().instant()))
             .forEach(context.cache()::remove);
       } else if (row.isWaiting()) {
         JobTables tables = context.tables();
-        var stored =
-            context.call(
-                batch ->
-                    batch.query(tables.sql("load_jobs").with("ids", List.of(id)), tables::claimed));
+        Sql load = tables.sql("load_jobs").with("ids", List.of(id));
+        var stored = database.call(batch -> batch.query(load, tables::claimed));
         new ParentStep(context, row, JobTables.load(stored.getFirst())).takeStep(isStalled);
       }
     }
@@ -213,21 +204,18 @@ public final class ParentStep {
    * progress elsewhere.
    */
   private static void takeOver(Context context, JobId id, Row row) throws IOException {
-    PeerId self = context.self();
-    int taken =
-        context.call(
-            batch -> {
-              context.queue().lease().fence(batch);
-              return batch.execute(
-                  context
-                      .trees()
-                      .sql("take_over_parent")
-                      .with("self", self)
-                      .with("job", id)
-                      .with("version", row.version())
-                      .with("now_millis", context.clock().millis()));
-            });
-    if (taken > 0) {
+    GroupWriter.Call<Integer> takeOver =
+        batch -> {
+          context.queue().lease().fence(batch);
+          return batch.execute(
+              context
+                  .sql("take_over_parent")
+                  .with("self", context.self())
+                  .with("job", id)
+                  .with("version", row.version())
+                  .with("now_millis", context.clock().millis()));
+        };
+    if (context.database().call(takeOver) > 0) {
       takeStep(context, id, false);
     }
   }
@@ -334,23 +322,22 @@ public final class ParentStep {
     String next = state.toJson();
     List<Write> rows = List.copyOf(writes);
     Instant wakeAt = hasEnded ? null : state.wakeAt(context.clock().instant(), row.expiresAt());
-    boolean isStored =
-        context.call(
-            batch -> {
-              boolean isCurrent =
-                  batch.execute(
-                          sql("save_parent")
-                              .with("wake_at", wakeAt)
-                              .with("stopping", state.stop() != null)
-                              .with("unusable", hasEnded && leavesListUnusable())
-                              .with("state", next)
-                              .with("job", spec.id())
-                              .with("version", version))
-                      > 0;
-              Write.all(isCurrent ? rows : List.of()).addTo(batch);
-              return isCurrent;
-            });
-    if (!isStored) {
+    GroupWriter.Call<Boolean> save =
+        batch -> {
+          boolean isCurrent =
+              batch.execute(
+                      sql("save_parent")
+                          .with("wake_at", wakeAt)
+                          .with("stopping", state.stop() != null)
+                          .with("unusable", hasEnded && leavesListUnusable())
+                          .with("state", next)
+                          .with("job", spec.id())
+                          .with("version", version))
+                  > 0;
+          Write.all(isCurrent ? rows : List.of()).addTo(batch);
+          return isCurrent;
+        };
+    if (!context.database().call(save)) {
       throw new VersionConflictException();
     }
     version++;
@@ -376,11 +363,8 @@ public final class ParentStep {
   }
 
   private List<JobId> earlierParents(String statement) {
-    return context
-        .trees()
-        .query(
-            sql(statement).with("origin", row.origin()).with("generation", row.generation()),
-            JobTables::id);
+    Sql earlier = sql(statement).with("origin", row.origin()).with("generation", row.generation());
+    return context.database().list(earlier, JobTables::id);
   }
 
   private void check() throws IOException {
@@ -435,12 +419,10 @@ public final class ParentStep {
   private void record(JobEvent event, @Nullable Content result) {
     var _ = job.add(event, result);
     UnfinishedJob.Change change = job.change();
+    Sql claim = sql("claim_parent").with("owner", context.self()).with("id", spec.id());
     writes.add(
         batch -> {
-          batch.beforeRows(
-              first ->
-                  first.execute(
-                      sql("claim_parent").with("owner", context.self()).with("id", spec.id())));
+          batch.beforeRows(first -> first.execute(claim));
           context.jobWriter().update(batch, change);
         });
     commit(event instanceof JobEvent.Concluded);
@@ -513,11 +495,9 @@ public final class ParentStep {
   }
 
   private List<JobId> childrenBetween(JobId parent, int after, int end) {
-    return context
-        .trees()
-        .query(
-            sql("children_between").with("parent", parent).with("after", after).with("up_to", end),
-            JobTables::id);
+    Sql between =
+        sql("children_between").with("parent", parent).with("after", after).with("up_to", end);
+    return context.database().list(between, JobTables::id);
   }
 
   private static Child retried(Child child, @Nullable Job before) {
@@ -563,13 +543,9 @@ public final class ParentStep {
   }
 
   private void link(int place, JobId child) {
-    writes.add(
-        batch ->
-            batch.add(
-                sql("insert_child")
-                    .with("parent", spec.id())
-                    .with("place", place)
-                    .with("job", child)));
+    Sql link =
+        sql("insert_child").with("parent", spec.id()).with("place", place).with("job", child);
+    writes.add(batch -> batch.add(link));
   }
 
   // Cancelling and counting children
@@ -601,14 +577,9 @@ public final class ParentStep {
                 it.getString("type"),
                 it.getString("code_version"),
                 it.getInt("out_of_space") == 1);
-    List<Uncounted> ended =
-        context.call(
-            batch ->
-                batch.query(
-                    sql("uncounted_children")
-                        .with("parent", spec.id())
-                        .with("limit", MAX_CHILDREN_PER_STEP),
-                    mapper));
+    Sql uncounted =
+        sql("uncounted_children").with("parent", spec.id()).with("limit", MAX_CHILDREN_PER_STEP);
+    List<Uncounted> ended = context.database().call(batch -> batch.query(uncounted, mapper));
     // The size of a series already includes an adopted child, through the job that has made it.
     Map<JobId, Job> stored =
         row.generation() == 0 || ended.isEmpty()
@@ -686,12 +657,8 @@ public final class ParentStep {
       Content all = joined.finish(arguments);
       if (all.hasBlobs()) {
         // The children's files are already in the store.
-        tables
-            .files()
-            .put(
-                spec.id(),
-                all.files(),
-                all.blobs().filter(it -> files.holds(it.digest(), it.size())));
+        var local = all.blobs().filter(it -> files.holds(it.digest(), it.size()));
+        tables.files().put(spec.id(), all.files(), local);
       }
       return all.withBlobsIn(context.database().blobs());
     } catch (IllegalArgumentException tooMany) {
@@ -757,12 +724,8 @@ public final class ParentStep {
             tables.files().use(batch, spec, Role.RESULT, result);
           });
     }
-    writes.add(
-        batch ->
-            batch.afterRows(
-                last ->
-                    last.execute(
-                        sql("add_size").with("bytes", state.bytes()).with("id", spec.id()))));
+    Sql addSize = sql("add_size").with("bytes", state.bytes()).with("id", spec.id());
+    writes.add(batch -> batch.afterRows(last -> last.execute(addSize)));
     record(new JobEvent.Concluded(spec.id(), context.clock().instant(), outcome), kept);
     context.queue().signals().concluded(job.job());
     context.queue().signals().announce(spec.id());
@@ -784,6 +747,6 @@ public final class ParentStep {
   }
 
   private Sql sql(String name) {
-    return context.trees().sql(name);
+    return context.sql(name);
   }
 }

@@ -9,7 +9,6 @@ import io.grapevine.job.WaitReason.Cause;
 import io.grapevine.scheduler.StalledTrees;
 import io.grapevine.storage.rows.JobTables;
 import io.grapevine.storage.sql.Sql;
-import io.grapevine.storage.sql.Write;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -86,7 +85,6 @@ public final class ParentWatch implements AutoCloseable {
     Instant now = context.clock().instant();
     Sql due =
         context
-            .trees()
             .sql("due_parents")
             .with("now", now)
             .with("self", context.self())
@@ -121,16 +119,13 @@ public final class ParentWatch implements AutoCloseable {
       // Reschedule this parent after the others, whose steps may delete children and free the space
       // that it needs.
       Instant again = context.clock().instant().plus(delay);
-      Write block =
-          batch ->
-              batch.execute(
-                  context
-                      .trees()
-                      .sql("block_parent")
-                      .with("wake_at", again)
-                      .with("obstacle", obstacle)
-                      .with("job", parent));
-      var _ = context.database().writer().submit(block);
+      Sql block =
+          context
+              .sql("block_parent")
+              .with("wake_at", again)
+              .with("obstacle", obstacle)
+              .with("job", parent);
+      var _ = context.database().writer().submit(batch -> batch.execute(block));
     } finally {
       CompletableFuture.delayedExecutor(delay.toMillis(), TimeUnit.MILLISECONDS)
           .execute(

@@ -59,10 +59,6 @@ public final class SqlJobTrees implements JobTrees {
     return sql.get(name);
   }
 
-  <T> List<T> query(Sql query, RowMapper<T> mapper) {
-    return StoreFailures.read(database.query(query, mapper)::list);
-  }
-
   /** See {@link Database#scan}. */
   public <T> List<T> scan(Sql query, RowMapper<T> mapper) {
     return StoreFailures.read(() -> database.scan(query, mapper));
@@ -72,20 +68,20 @@ public final class SqlJobTrees implements JobTrees {
   public Counts counts(JobId parent) {
     RowMapper<Counts> mapper =
         (row, _) -> ParentState.of(row.getString("state")).counts(row.getInt("running"));
-    return query(sql("count_children").with("job", parent), mapper).stream()
-        .findFirst()
-        .orElse(Counts.NONE);
+    return database.first(sql("count_children").with("job", parent), mapper).orElse(Counts.NONE);
   }
 
   @Override
   public Optional<Part> partOf(JobSpec child) {
     RowMapper<Part> mapper = (row, _) -> new Part(row.getInt("place"), fileNames(row));
-    return query(sql("part_of").with("job", child.id()), mapper).stream().findFirst();
+    return database.first(sql("part_of").with("job", child.id()), mapper);
   }
 
   @Override
   public List<String> payloadFilesOf(JobId job) {
-    return query(sql("payload_with_files").with("job", job), (row, _) -> fileNames(row)).stream()
+    return database
+        .list(sql("payload_with_files").with("job", job), (row, _) -> fileNames(row))
+        .stream()
         .flatMap(List::stream)
         .toList();
   }
@@ -104,7 +100,7 @@ public final class SqlJobTrees implements JobTrees {
   @Override
   public List<Ended> endedAfter(JobId parent, int sequence) {
     List<Ended> page =
-        query(
+        database.list(
             sql("ended_by_sequence")
                 .with("parent", parent)
                 .with("after", sequence)
@@ -136,7 +132,7 @@ public final class SqlJobTrees implements JobTrees {
    * failure details.
    */
   List<Ended> inOrder(JobId parent, int place) {
-    return query(
+    return database.list(
         sql("ended_by_place")
             .with("parent", parent)
             .with("after", place)
@@ -166,27 +162,23 @@ public final class SqlJobTrees implements JobTrees {
 
   @Override
   public int sequenceOf(JobId parent, int place) {
-    return query(
+    return database
+        .first(
             sql("sequence_of").with("parent", parent).with("place", place),
             (row, _) -> row.getInt("ended"))
-        .stream()
-        .findFirst()
         .orElse(0);
   }
 
   @Override
   public Optional<JobId> firstUnfinished(JobId parent) {
-    return query(sql("first_unfinished").with("parent", parent), JobTables::id).stream()
-        .findFirst();
+    return database.first(sql("first_unfinished").with("parent", parent), JobTables::id);
   }
 
   @Override
   public Optional<WaitReason.Cause> obstacle(JobId parent) {
-    return query(
-            sql("obstacle_of").with("job", parent),
-            (row, _) -> WaitReason.Cause.valueOf(row.getString("obstacle")))
-        .stream()
-        .findFirst();
+    return database.first(
+        sql("obstacle_of").with("job", parent),
+        (row, _) -> WaitReason.Cause.valueOf(row.getString("obstacle")));
   }
 
   /**

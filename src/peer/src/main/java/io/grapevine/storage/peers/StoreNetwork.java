@@ -134,17 +134,9 @@ public final class StoreNetwork {
    * value.
    */
   public boolean replace(String name, String expected, String value) {
-    return StoreFailures.join(
-            database
-                .writer()
-                .call(
-                    batch ->
-                        batch.execute(
-                            sql.get("replace_fact")
-                                .with("value", value)
-                                .with("name", name)
-                                .with("expected", expected))))
-        > 0;
+    Sql replace =
+        sql.get("replace_fact").with("value", value).with("name", name).with("expected", expected);
+    return database.call(batch -> batch.execute(replace)) > 0;
   }
 
   /** Stores a shared property unless it already exists, and returns the stored value. */
@@ -172,7 +164,7 @@ public final class StoreNetwork {
   }
 
   private <T> Stream<T> select(Sql statement, RowMapper<T> mapper) {
-    return StoreFailures.read(database.query(statement, mapper)::list).stream();
+    return database.list(statement, mapper).stream();
   }
 
   private void write(Sql statement) {

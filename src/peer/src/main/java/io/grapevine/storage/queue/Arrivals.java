@@ -169,14 +169,7 @@ final class Arrivals {
     List<Sql> links = new ArrayList<>();
     jobs().forEach(job -> links.addAll(inserts.predecessorRows(job)));
     batch.executeAll(links);
-    batch.execute(
-        tables
-            .sql("pass_arrivals")
-            .with(
-                "ids",
-                jobs().stream()
-                    .filter(job -> job.options().predecessors().isEmpty())
-                    .map(JobSpec::id)
-                    .toList()));
+    var ready = jobs().stream().filter(job -> job.options().predecessors().isEmpty());
+    batch.execute(tables.sql("pass_arrivals").with("ids", ready.map(JobSpec::id).toList()));
   }
 }

@@ -18,6 +18,7 @@ import io.grapevine.storage.rows.UnfinishedJob;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.GroupWriter;
+import io.grapevine.storage.sql.Sql;
 import io.grapevine.storage.sql.StoreFailures;
 import io.grapevine.storage.sql.WriteBatch;
 import java.sql.ResultSet;
@@ -87,11 +88,6 @@ public final class Claims implements AutoCloseable {
   private volatile long compareAt = System.nanoTime() + COMPARISON_INTERVAL.toNanos();
 
   private volatile @Nullable Ownership ownership;
-
-  /** Finds or claims jobs, and adds their ids to a list. The writer may run it more than once. */
-  private interface Source {
-    void read(WriteBatch batch, List<JobId> ids) throws SQLException;
-  }
 
   public Claims(
       JobTables tables,
@@ -212,7 +208,7 @@ public final class Claims implements AutoCloseable {
       List<JobId> chosen = order.choose(claim.lane(), claim.sample()).orElse(null);
       lanes.add(new LaneClaim(tables, queues, claim, cursors.remove(claim.lane()), chosen));
     }
-    GroupWriter.Call<Map<Long, LaneClaim.Result>> transaction =
+    return database.call(
         batch -> {
           lease.fence(batch);
           Map<Long, LaneClaim.Result> results = new HashMap<>();
@@ -220,8 +216,7 @@ public final class Claims implements AutoCloseable {
             results.put(lane.claim().lane(), lane.run(batch, clock.instant()));
           }
           return results;
-        };
-    return StoreFailures.join(database.writer().call(transaction));
+        });
   }
 
   /** Responds to a claim with no jobs, so that the scheduler retries later. */
@@ -264,14 +259,8 @@ public final class Claims implements AutoCloseable {
    * what they are waiting for. Returns the number of claimed jobs.
    */
   public int claimToEnd(List<JobId> jobIds) {
-    return adopt(
-        true,
-        (batch, ids) ->
-            ids.addAll(
-                batch.query(
-                    tables.sql("claim_jobs").with("ids", jobIds).with("owner", self),
-                    JobTables::id)),
-        owner()::report);
+    Sql claim = tables.sql("claim_jobs").with("ids", jobIds).with("owner", self);
+    return adopt(true, batch -> batch.query(claim, JobTables::id), owner()::report);
   }
 
   /**
@@ -281,20 +270,15 @@ public final class Claims implements AutoCloseable {
    *     scheduler may be slow to accept jobs
    */
   int takeOver(String peer, Runnable keepLease) {
+    Sql take =
+        tables
+            .sql("take_over")
+            .with("old_owner", peer)
+            .with("limit", MAX_TAKE_OVER)
+            .with("new_owner", self);
     return adopt(
         false,
-        (batch, ids) -> {
-          if (lease.isFenced(batch, peer)) {
-            ids.addAll(
-                batch.query(
-                    tables
-                        .sql("take_over")
-                        .with("old_owner", peer)
-                        .with("limit", MAX_TAKE_OVER)
-                        .with("new_owner", self),
-                    JobTables::id));
-          }
-        },
+        batch -> lease.isFenced(batch, peer) ? batch.query(take, JobTables::id) : List.of(),
         job -> {
           keepLease.run();
           owner().report(job);
@@ -319,7 +303,7 @@ public final class Claims implements AutoCloseable {
     int found =
         adopt(
             false,
-            (batch, ids) -> {
+            batch -> {
               Set<JobId> own = ownJobs(batch);
               lost.clear();
               jobs.forEach(
@@ -329,7 +313,7 @@ public final class Claims implements AutoCloseable {
                     }
                   });
               own.removeIf(jobs::containsKey);
-              ids.addAll(own);
+              return List.copyOf(own);
             },
             owner()::report);
     lost.forEach(id -> find(id).ifPresent(UnfinishedJob::markBroken));
@@ -359,13 +343,13 @@ public final class Claims implements AutoCloseable {
     broken.values().removeIf(job -> !job.isBroken());
     adopt(
         false,
-        (batch, ids) -> {
+        batch -> {
           lease.awaitEarlierTransactions(batch);
           own.clear();
           own.addAll(ownJobs(batch));
-          own.stream()
+          return own.stream()
               .filter(id -> isWanted.test(id) && findUnbroken(id).isEmpty())
-              .forEach(ids::add);
+              .toList();
         },
         job -> {
           histories.put(job.history().getFirst().job(), job.history());
@@ -403,12 +387,13 @@ public final class Claims implements AutoCloseable {
    * reconciliation picks up the remaining jobs.
    *
    * @param isFromQueue whether the jobs were waiting unclaimed in the store until now
+   * @param source finds or claims the jobs. The writer may run it more than once
    */
-  private synchronized int adopt(boolean isFromQueue, Source source, Consumer<Recovered> receiver) {
+  private synchronized int adopt(
+      boolean isFromQueue, GroupWriter.Call<List<JobId>> source, Consumer<Recovered> receiver) {
     JobId undelivered = null;
     try {
-      List<JobTables.Claimed> found =
-          StoreFailures.join(database.writer().call(batch -> read(batch, source)));
+      List<JobTables.Claimed> found = database.call(batch -> read(batch, source));
       for (JobTables.Claimed row : found) {
         List<JobEvent> history = StoreFailures.read(() -> remember(row));
         if (!history.isEmpty()) {
@@ -428,10 +413,10 @@ public final class Claims implements AutoCloseable {
     }
   }
 
-  private List<JobTables.Claimed> read(WriteBatch batch, Source source) throws SQLException {
+  private List<JobTables.Claimed> read(WriteBatch batch, GroupWriter.Call<List<JobId>> source)
+      throws SQLException {
     lease.fence(batch);
-    List<JobId> ids = new ArrayList<>();
-    source.read(batch, ids);
+    List<JobId> ids = source.runIn(batch);
     return ids.isEmpty()
         ? List.of()
         : batch.query(tables.sql("load_jobs").with("ids", ids), tables::claimed).stream()

@@ -4,7 +4,6 @@ import io.grapevine.coordination.store.EventCodec;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
-import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEffect.Claim;
 import io.grapevine.scheduler.SchedulerEvent.Claimed.Rest;
 import io.grapevine.scheduler.queue.Lanes;
@@ -116,14 +115,11 @@ public record LaneClaim(
   }
 
   private void write(WriteBatch batch, Taken taken) throws SQLException {
-    JobId id = taken.row().id();
-    PeerId owner = claim.requester();
+    Sql update =
+        tables.sql("award_jobs").with("id", taken.row().id()).with("owner", claim.requester());
     if (taken.awarded() == null) {
       batch.add(
-          tables
-              .sql("award_jobs")
-              .with("id", id)
-              .with("owner", owner)
+          update
               .with("status", null)
               .with("worker", null)
               .with("version", null)
@@ -133,10 +129,7 @@ public record LaneClaim(
     UnfinishedJob.Change change = taken.awarded().change();
     Job job = change.job();
     batch.add(
-        tables
-            .sql("award_jobs")
-            .with("id", id)
-            .with("owner", owner)
+        update
             .with("status", job.status())
             .with("worker", String.valueOf(job.worker()))
             .with("version", EventCodec.VERSION)

@@ -142,7 +142,7 @@ public final class Promotion {
     List<Ready> moved =
         ready.isEmpty()
             ? List.of()
-            : batch.query(tables.sql("await_worker").with("now", now).with("ids", ready), mapper);
+            : batch.query(sql("await_worker").with("now", now).with("ids", ready), mapper);
     List<JobId> parents = moved.stream().filter(Ready::isParent).map(Ready::id).toList();
     tables.wakeParents(batch, parents);
     return new Result(
@@ -173,7 +173,7 @@ public final class Promotion {
                 row.getString("concurrency_key"),
                 row.getString("result_type"));
     Map<JobId, Ended> ends = new HashMap<>();
-    for (Ended job : step(batch.query(tables.sql("notice_ends").with("limit", MAX_STEP), mapper))) {
+    for (Ended job : step(batch.query(sql("notice_ends").with("limit", MAX_STEP), mapper))) {
       ends.put(job.id(), job);
       if (job.key() != null) {
         keys.add(job.key());
@@ -190,8 +190,7 @@ public final class Promotion {
   private Set<JobId> lockSuccessors(Set<JobId> ends) throws SQLException {
     int maxJobs = 1 + MAX_STEP / ends.size();
     List<Sql> rows = new ArrayList<>();
-    ends.forEach(
-        job -> rows.add(tables.sql("next_successors").with("id", job).with("most", maxJobs)));
+    ends.forEach(job -> rows.add(sql("next_successors").with("id", job).with("most", maxJobs)));
     RowMapper<Successor> mapper =
         (row, _) ->
             new Successor(
@@ -235,21 +234,19 @@ public final class Promotion {
             ends.values().stream().filter(it -> it.outcome().isDead()).map(Ended::id).toList());
     for (Link link :
         batch.query(
-            tables
-                .sql("unlink_successors")
+            sql("unlink_successors")
                 .with("predecessors", ends.keySet())
                 .with("successors", successors),
             mapper)) {
       Ended job = link.predecessor();
       if (job.outcome() == JobStatus.SUCCEEDED) {
-        met.add(tables.sql("mark_met").with("predecessor", job.id()).with("job", link.job()));
+        met.add(sql("mark_met").with("predecessor", job.id()).with("job", link.job()));
         if (link.needsResult() && job.resultType() != null) {
           sources.put(link.job(), job);
         }
       } else if (link.needsSuccess()) {
         cancellations.add(
-            tables
-                .sql("cancel_successor")
+            sql("cancel_successor")
                 .with("id", link.job())
                 .with(
                     "reason",
@@ -265,7 +262,7 @@ public final class Promotion {
     if (!sources.isEmpty()) {
       passResults(sources);
     }
-    batch.execute(tables.sql("free_successors").with("now", now).with("ids", successors));
+    batch.execute(sql("free_successors").with("now", now).with("ids", successors));
   }
 
   /** Sets each given job's payload to the result of its {@code payloadFrom} job. */
@@ -279,20 +276,17 @@ public final class Promotion {
                 row.getString("submission"));
     List<Sql> payloads = new ArrayList<>();
     List<Sql> lanes = new ArrayList<>();
-    for (Chained job :
-        batch.query(tables.sql("resize_chained").with("ids", sources.keySet()), mapper)) {
+    for (Chained job : batch.query(sql("resize_chained").with("ids", sources.keySet()), mapper)) {
       Ended source = requireNonNull(sources.get(job.id()));
       payloads.add(
-          tables
-              .sql("pass_result")
+          sql("pass_result")
               .with(
                   "media_type",
                   Content.piped(ListTypes.plainMediaType(requireNonNull(source.resultType()))))
               .with("source", source.id())
               .with("successor", job.id()));
       laneOf(job)
-          .ifPresent(
-              lane -> lanes.add(tables.sql("set_lane").with("lane", lane).with("id", job.id())));
+          .ifPresent(lane -> lanes.add(sql("set_lane").with("lane", lane).with("id", job.id())));
     }
     batch.executeAll(lanes);
     RowMapper<Optional<JobId>> ifHasBlobs =
@@ -302,13 +296,8 @@ public final class Promotion {
                 : Optional.of(Columns.job(row, "job"));
     for (Optional<JobId> job : batch.queryAll(payloads, ifHasBlobs)) {
       if (job.isPresent()) {
-        tables
-            .files()
-            .shareResult(
-                batch,
-                requireNonNull(sources.get(job.get())).id(),
-                job.get(),
-                SqlJobFiles.Role.PAYLOAD);
+        JobId source = requireNonNull(sources.get(job.get())).id();
+        tables.files().shareResult(batch, source, job.get(), SqlJobFiles.Role.PAYLOAD);
       }
     }
   }
@@ -334,13 +323,12 @@ public final class Promotion {
         (row, _) -> new Due(Columns.job(row, "id"), row.getString("wanted_key"));
     List<JobId> needKeys = new ArrayList<>();
     for (Due job :
-        step(
-            batch.query(tables.sql("due_jobs").with("now", now).with("limit", MAX_STEP), mapper))) {
+        step(batch.query(sql("due_jobs").with("now", now).with("limit", MAX_STEP), mapper))) {
       (job.wantedKey() == null ? ready : needKeys).add(job.id());
       Optional.ofNullable(job.wantedKey()).ifPresent(keys::add);
     }
     if (!needKeys.isEmpty()) {
-      batch.execute(tables.sql("await_key").with("ids", needKeys));
+      batch.execute(sql("await_key").with("ids", needKeys));
     }
   }
 
@@ -349,15 +337,8 @@ public final class Promotion {
    * in {@link #keys} if all of those jobs obtained it, because its limit may allow more holders.
    */
   private void grantKeys(int maxJobs) throws SQLException {
-    List<Sql> rows = new ArrayList<>();
-    keys.forEach(
-        key ->
-            rows.add(
-                tables
-                    .sql("next_of_keys")
-                    .with("name", key)
-                    .with("due", now)
-                    .with("most", maxJobs)));
+    Sql next = sql("next_of_keys").with("due", now).with("most", maxJobs);
+    List<Sql> rows = keys.stream().map(key -> next.with("name", key)).toList();
     RowMapper<Candidate> mapper =
         (row, _) ->
             new Candidate(
@@ -389,8 +370,12 @@ public final class Promotion {
           }
         });
     if (!granted.isEmpty()) {
-      batch.execute(tables.sql("grant_keys").with("now", now).with("ids", granted));
+      batch.execute(sql("grant_keys").with("now", now).with("ids", granted));
       ready.addAll(granted);
     }
+  }
+
+  private Sql sql(String name) {
+    return tables.sql(name);
   }
 }

@@ -13,7 +13,7 @@ import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.storage.rows.JobTables;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
-import io.grapevine.storage.sql.GroupWriter;
+import io.grapevine.storage.sql.Sql;
 import io.grapevine.storage.sql.StoreFailures;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -145,9 +145,8 @@ public final class QueueWatch implements AutoCloseable {
   }
 
   private boolean promote() {
-    GroupWriter.Call<Promotion.Result> pass =
-        batch -> new Promotion(batch, tables, clock.instant()).run();
-    Promotion.Result result = StoreFailures.join(database.writer().call(pass));
+    Promotion.Result result =
+        database.call(batch -> new Promotion(batch, tables, clock.instant()).run());
     if (!result.filledLanes().isEmpty()) {
       lanes
           .firstJobsBeyondScanLimit(result.filledLanes())
@@ -213,18 +212,11 @@ public final class QueueWatch implements AutoCloseable {
   private boolean expire(Instant now) {
     // Run this on the writer, whose planner settings keep PostgreSQL from sorting all expired jobs
     // when it has no statistics.
-    GroupWriter.Call<List<JobToEnd>> find =
-        batch ->
-            batch.query(
-                tables.sql("expired_jobs").with("now", now).with("limit", MAX_ENDING),
-                QueueWatch::jobToEnd);
-    List<JobToEnd> found = StoreFailures.join(database.writer().call(find));
+    Sql expired = tables.sql("expired_jobs").with("now", now).with("limit", MAX_ENDING);
+    List<JobToEnd> found = database.call(batch -> batch.query(expired, QueueWatch::jobToEnd));
     List<JobId> ids = found.stream().map(JobToEnd::id).toList();
-    GroupWriter.Call<List<JobId>> postpone =
-        batch ->
-            batch.query(
-                tables.sql("postpone_expiry").with("now", now).with("ids", ids), JobTables::id);
-    Set<JobId> postponed = Set.copyOf(StoreFailures.join(database.writer().call(postpone)));
+    Sql postpone = tables.sql("postpone_expiry").with("now", now).with("ids", ids);
+    Set<JobId> postponed = Set.copyOf(database.call(batch -> batch.query(postpone, JobTables::id)));
     return end(found.stream().filter(job -> !postponed.contains(job.id())).toList())
         || !postponed.isEmpty();
   }

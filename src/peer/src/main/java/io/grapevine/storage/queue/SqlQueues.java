@@ -80,10 +80,10 @@ public final class SqlQueues implements Queues {
   /** Reads the rules of all queues that have ever been configured. */
   Map<WorkType, Rules> loadRules() {
     long now = Columns.nanos(clock.instant());
-    var query =
-        database.query(sql.get("select_rules").with("now", now), (row, _) -> rules(row, now));
     Map<WorkType, Rules> all =
-        StoreFailures.read(query::list).stream()
+        database
+            .list(sql.get("select_rules").with("now", now), (row, _) -> rules(row, now))
+            .stream()
             .collect(Collectors.toMap(Rules::type, rules -> rules));
     latest = all;
     return all;
@@ -276,7 +276,7 @@ public final class SqlQueues implements Queues {
         sql.get("rewards")
             .with("first_month", requireNonNullElse(month, ""))
             .with("last_month", requireNonNullElse(month, "9999-12"));
-    return StoreFailures.read(database.query(sums, (row, _) -> earnings(row))::list);
+    return database.list(sums, (row, _) -> earnings(row));
   }
 
   private static Earnings earnings(ResultSet row) throws SQLException {

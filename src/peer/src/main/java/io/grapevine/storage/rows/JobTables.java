@@ -202,14 +202,12 @@ public record JobTables(
   }
 
   public Claimed claimed(ResultSet row, int number) throws SQLException {
-    long expiresAt = row.getLong("expires_at");
-    Instant expiry = row.wasNull() ? null : Instant.EPOCH.plusNanos(expiresAt);
     JobId id = Columns.job(row, "id");
     String reason = row.getString("cancellation");
     return new Claimed(
         id,
         reason == null ? null : new CancelRequested(id, reason),
-        expiry,
+        Columns.instantOrNull(row, "expires_at"),
         row.getInt("version"),
         row.getString("history"),
         ContentColumns.read(row, "payload", database.blobs()));
@@ -272,14 +270,8 @@ public record JobTables(
   }
 
   public Optional<JobId> retriedBy(JobId id) {
-    return database
-        .query(
-            database
-                .sql(
-                    "SELECT retried_by FROM ${schema}.jobs WHERE id = :id AND retried_by IS NOT"
-                        + " NULL")
-                .with("id", id),
-            (row, _) -> Columns.job(row, "retried_by"))
-        .optional();
+    String query =
+        "SELECT retried_by FROM ${schema}.jobs WHERE id = :id AND retried_by IS NOT NULL";
+    return database.query(database.sql(query).with("id", id), JobTables::id).optional();
   }
 }

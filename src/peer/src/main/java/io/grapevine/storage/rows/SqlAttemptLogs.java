@@ -2,11 +2,10 @@ package io.grapevine.storage.rows;
 
 import io.grapevine.coordination.store.AttemptLogs;
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.JobId;
 import io.grapevine.job.LogPiece;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.storage.sql.Database;
-import io.grapevine.storage.sql.StoreFailures;
+import io.grapevine.storage.sql.Sql;
 import io.grapevine.storage.sql.Write;
 import java.io.ByteArrayOutputStream;
 import java.util.List;
@@ -23,30 +22,18 @@ public record SqlAttemptLogs(Database database, JobTables tables) implements Att
     if (database.latestDiskSpace().forNewJobs() < piece.text().size()) {
       return; // The reserved disk space is for the results and outcomes of accepted jobs.
     }
-    JobId job = attempt.job();
     Write write =
         batch -> {
           batch.execute(
-              tables
-                  .sql("trim_log")
-                  .with("job", job)
-                  .with("attempt", attempt.number())
+              sql("trim_log", attempt)
                   .with("after", 0)
                   .with("up_to", piece.end() - LogPiece.MAX_SIZE));
           batch.execute(
-              tables
-                  .sql("trim_log")
-                  .with("job", job)
-                  .with("attempt", attempt.number())
-                  .with("after", piece.start())
-                  .with("up_to", Long.MAX_VALUE));
+              sql("trim_log", attempt).with("after", piece.start()).with("up_to", Long.MAX_VALUE));
           batch.execute(
-              tables
-                  .sql("append_log")
-                  .with("attempt", attempt.number())
+              sql("append_log", attempt)
                   .with("ends_at", piece.end())
-                  .with("piece", piece.text().array())
-                  .with("job", job));
+                  .with("piece", piece.text().array()));
         };
     // Logs have the same priority as new jobs, so they are rejected first when the writer falls
     // behind.
@@ -57,21 +44,16 @@ public record SqlAttemptLogs(Database database, JobTables tables) implements Att
   public Optional<LogPiece> read(AttemptId attempt, long after) {
     RowMapper<LogPiece> mapper =
         (row, _) -> new LogPiece(row.getLong("ends_at"), Bytes.wrap(row.getBytes("piece")));
-    JobId job = attempt.job();
-    var query =
-        database.query(
-            tables
-                .sql("read_log")
-                .with("job", job)
-                .with("attempt", attempt.number())
-                .with("after", after),
-            mapper);
-    List<LogPiece> pieces = StoreFailures.read(query::list);
+    List<LogPiece> pieces = database.list(sql("read_log", attempt).with("after", after), mapper);
     ByteArrayOutputStream text = new ByteArrayOutputStream();
     pieces.forEach(piece -> text.writeBytes(piece.text().array()));
     return pieces.isEmpty()
         ? Optional.empty()
         : Optional.of(
             new LogPiece(pieces.getLast().end(), Bytes.wrap(text.toByteArray())).after(after));
+  }
+
+  private Sql sql(String name, AttemptId attempt) {
+    return tables.sql(name).with("job", attempt.job()).with("attempt", attempt.number());
   }
 }

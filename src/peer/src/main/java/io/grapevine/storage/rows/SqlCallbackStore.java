@@ -8,7 +8,6 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
-import io.grapevine.storage.sql.GroupWriter;
 import io.grapevine.storage.sql.Sql;
 import io.grapevine.storage.sql.Statements;
 import io.grapevine.storage.sql.StoreFailures;
@@ -17,7 +16,6 @@ import io.grapevine.storage.sql.Write;
 import io.grapevine.storage.sql.WriteBatch;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -153,15 +151,14 @@ public final class SqlCallbackStore implements CallbackStore {
 
   @Override
   public boolean record(Entry result) {
-    GroupWriter.Call<Boolean> change =
+    return database.call(
         batch -> {
           boolean isCurrent = compareAndSet(batch, result, result.status().attempts());
           if (isCurrent && result.status().nextAttemptAt() == null) {
             tables.files().markChanged(batch, result.job());
           }
           return isCurrent;
-        };
-    return StoreFailures.join(database.writer().call(change));
+        });
   }
 
   private boolean compareAndSet(WriteBatch batch, Entry next, int expectedAttempts)
@@ -176,7 +173,7 @@ public final class SqlCallbackStore implements CallbackStore {
   private <T> List<T> query(String columns, WhereClause where, String end, RowMapper<T> mapper) {
     Sql query =
         where.bind(database.sql("SELECT " + columns + " FROM ${schema}.callbacks" + where + end));
-    return StoreFailures.read(database.query(query, mapper)::list);
+    return database.list(query, mapper);
   }
 
   private void write(Write write) {
@@ -202,13 +199,8 @@ public final class SqlCallbackStore implements CallbackStore {
     return new CallbackStatus(
         CallbackStatus.State.valueOf(row.getString("state")),
         row.getInt("attempts"),
-        time(row, "last_attempt_at"),
+        Columns.instantOrNull(row, "last_attempt_at"),
         row.getString("last_error"),
-        time(row, "next_attempt_at"));
-  }
-
-  private static @Nullable Instant time(ResultSet row, String column) throws SQLException {
-    long nanos = row.getLong(column);
-    return row.wasNull() ? null : Instant.EPOCH.plusNanos(nanos);
+        Columns.instantOrNull(row, "next_attempt_at"));
   }
 }

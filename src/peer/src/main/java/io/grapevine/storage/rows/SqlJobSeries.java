@@ -47,7 +47,6 @@ public final class SqlJobSeries implements JobSeries {
   }
 
   private List<JobId> ids(String statement, JobId job) {
-    return StoreFailures.read(
-        database.query(sql.get(statement).with("id", job), JobTables::id)::list);
+    return database.list(sql.get(statement).with("id", job), JobTables::id);
   }
 }

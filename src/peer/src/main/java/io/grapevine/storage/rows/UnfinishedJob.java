@@ -206,11 +206,8 @@ public final class UnfinishedJob {
    */
   private int starts(List<Pending> parts) {
     Job after = parts.getLast().after();
-    if (parts.stream().noneMatch(part -> part.event() instanceof JobEvent.Awarded)
-        || after.openAttempt().isEmpty()) {
-      return 0;
-    }
-    return 1;
+    boolean isAwarded = parts.stream().anyMatch(part -> part.event() instanceof JobEvent.Awarded);
+    return isAwarded && after.openAttempt().isPresent() ? 1 : 0;
   }
 
   /** Applies a change that is durable, and returns the futures that waited for it, in order. */

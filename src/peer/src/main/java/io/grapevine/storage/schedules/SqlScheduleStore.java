@@ -36,7 +36,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.springframework.jdbc.core.RowMapper;
 
 /** Stores schedules in SQL. The statements are in {@code schedules.sql}. */
 public final class SqlScheduleStore implements ScheduleStore {
@@ -74,9 +73,7 @@ public final class SqlScheduleStore implements ScheduleStore {
     write(
         batch -> {
           batch.execute(
-              withRecurrence(sql.get("put"), recurrence)
-                  .with("name", id.name())
-                  .with("client", id.client())
+              withRecurrence(sql("put", id), recurrence)
                   .with("origin", origin)
                   .with("template", EventCodec.encode(template))
                   .with("payload", job.payload().bytes().array())
@@ -87,8 +84,7 @@ public final class SqlScheduleStore implements ScheduleStore {
           // that a deployment that only changes their options does not skip a run.
           if (origin != Schedule.Origin.ANNOTATION
               && old.filter(it -> isSameJob(it.job(), job)).isEmpty()) {
-            batch.execute(
-                sql.get("cancel_waiting_job").with("name", id.name()).with("client", id.client()));
+            batch.execute(sql("cancel_waiting_job", id));
           }
           if (isPaused != null) {
             pause(id, isPaused, next).addTo(batch);
@@ -120,27 +116,18 @@ public final class SqlScheduleStore implements ScheduleStore {
 
   private Write pause(Schedule.Id id, boolean isPaused, Instant next) {
     return batch ->
-        batch.execute(
-            sql.get("set_paused")
-                .with("paused", isPaused)
-                .with("next_run_at", next)
-                .with("name", id.name())
-                .with("client", id.client()));
+        batch.execute(sql("set_paused", id).with("paused", isPaused).with("next_run_at", next));
   }
 
   @Override
   public Optional<Schedule> find(Schedule.Id id) {
-    return select(
-            sql.get("find").with("name", id.name()).with("client", id.client()),
-            SqlScheduleStore::schedule)
-        .stream()
-        .findFirst();
+    return database.first(sql("find", id), SqlScheduleStore::schedule);
   }
 
   @Override
   public List<Schedule> list(@Nullable String client, Schedule.Id after, int limit) {
     Sql list = client == null ? sql.get("list") : sql.get("list_of_client").with("client", client);
-    return select(
+    return database.list(
         list.with("after_name", after.name())
             .with("after_client", after.client())
             .with("limit", limit),
@@ -149,33 +136,33 @@ public final class SqlScheduleStore implements ScheduleStore {
 
   @Override
   public List<Schedule> listAnnotated() {
-    return select(sql.get("list_annotated"), SqlScheduleStore::schedule);
+    return database.list(sql.get("list_annotated"), SqlScheduleStore::schedule);
   }
 
   @Override
   public long count(@Nullable String client) {
     Sql count =
         client == null ? sql.get("count") : sql.get("count_of_client").with("client", client);
-    return select(count, (row, _) -> row.getLong(1)).getFirst();
+    return database.list(count, (row, _) -> row.getLong(1)).getFirst();
   }
 
   @Override
   public void delete(Schedule.Id id) {
-    write(
-        batch ->
-            batch.execute(sql.get("delete").with("name", id.name()).with("client", id.client())));
+    write(batch -> batch.execute(sql("delete", id)));
   }
 
   @Override
   public List<Schedule> due(Instant now, Instant plannedAfter) {
     return Stream.of(sql.get("due"), sql.get("planned_after").with("time", plannedAfter))
-        .flatMap(query -> select(query.with("now", now), SqlScheduleStore::schedule).stream())
+        .flatMap(
+            query -> database.list(query.with("now", now), SqlScheduleStore::schedule).stream())
         .toList();
   }
 
   @Override
   public Outlook outlook() {
-    return select(
+    return database
+        .list(
             sql.get("outlook"),
             (row, _) ->
                 new Outlook(Columns.instantOrMax(row, "next_run_at"), row.getInt("skipping")))
@@ -208,9 +195,7 @@ public final class SqlScheduleStore implements ScheduleStore {
   }
 
   private Sql lockIfUnchanged(Schedule schedule) {
-    return sql.get("lock_if_unchanged")
-        .with("name", schedule.id().name())
-        .with("client", schedule.id().client())
+    return sql("lock_if_unchanged", schedule.id())
         .with("next_run_at", schedule.nextRunAt())
         .with("planned_at", schedule.plannedAt())
         .with("last_job", schedule.lastJob());
@@ -218,9 +203,7 @@ public final class SqlScheduleStore implements ScheduleStore {
 
   private Sql update(Tick tick) {
     Schedule.Skips skips = tick.skips();
-    return sql.get("advance")
-        .with("name", tick.schedule().id().name())
-        .with("client", tick.schedule().id().client())
+    return sql("advance", tick.schedule().id())
         .with("next_run_at", tick.next())
         .with("now", tick.now())
         .with("job", tick.job() == null ? null : tick.job().job())
@@ -238,23 +221,17 @@ public final class SqlScheduleStore implements ScheduleStore {
   }
 
   private boolean recordJob(WriteBatch batch, Schedule schedule, JobId job) throws SQLException {
-    Schedule.Id id = schedule.id();
     JobId last = requireNonNullElse(schedule.lastJob(), job);
-    return batch.execute(
-            sql.get("record_job")
-                .with("job", job)
-                .with("name", id.name())
-                .with("client", id.client())
-                .with("last_job", last))
-        > 0;
+    Sql change = sql("record_job", schedule.id()).with("job", job).with("last_job", last);
+    return batch.execute(change) > 0;
+  }
+
+  private Sql sql(String name, Schedule.Id id) {
+    return sql.get(name).with("name", id.name()).with("client", id.client());
   }
 
   private void write(Write write) {
     StoreFailures.await(database.writer().submit(write), WRITE_TIMEOUT);
-  }
-
-  private <T> List<T> select(Sql query, RowMapper<T> mapper) {
-    return StoreFailures.read(database.query(query, mapper)::list);
   }
 
   private static Schedule.Id id(ResultSet row, int number) throws SQLException {

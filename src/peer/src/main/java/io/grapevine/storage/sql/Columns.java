@@ -7,8 +7,10 @@ import java.nio.ByteBuffer;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Instant;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /** Converts between Java values and their column representations. */
 public final class Columns {
@@ -57,8 +59,11 @@ public final class Columns {
 
   /** Reads a time that was stored as {@link #nanos}. NULL is read as {@link Instant#MAX}. */
   public static Instant instantOrMax(ResultSet row, String column) throws SQLException {
-    long nanos = row.getLong(column);
-    return row.wasNull() ? Instant.MAX : Instant.EPOCH.plusNanos(nanos);
+    return Objects.requireNonNullElse(instantOrNull(row, column), Instant.MAX);
+  }
+
+  public static @Nullable Instant instantOrNull(ResultSet row, String column) throws SQLException {
+    return row.getObject(column) == null ? null : instant(row, column);
   }
 
   /** Returns the CRC-32C of the concatenated arrays. */

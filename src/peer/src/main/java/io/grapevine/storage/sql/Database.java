@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.function.UnaryOperator;
 import javax.sql.DataSource;
@@ -450,6 +451,24 @@ public final class Database implements AutoCloseable {
   /** Returns a lazy query of committed data, which runs when the caller fetches its rows. */
   public <T> JdbcClient.MappedQuerySpec<T> query(Sql sql, RowMapper<T> mapper) {
     return reads.sql(sql.text()).params(sql.values()).query(mapper);
+  }
+
+  /** Runs a query of committed data, and translates its failures like {@link StoreFailures}. */
+  public <T> List<T> list(Sql sql, RowMapper<T> mapper) {
+    return StoreFailures.read(query(sql, mapper)::list);
+  }
+
+  /** Like {@link #list}, for only the first row. */
+  public <T> Optional<T> first(Sql sql, RowMapper<T> mapper) {
+    return list(sql, mapper).stream().findFirst();
+  }
+
+  /**
+   * Runs statements in the writer's transaction, so that its planner settings apply, and waits for
+   * the commit.
+   */
+  public <T> T call(GroupWriter.Call<T> call) {
+    return StoreFailures.join(writer.call(call));
   }
 
   /** Runs a query of committed data, and passes each row to a reader. */
