@@ -6,8 +6,8 @@
  * of the code can trust them. {@link io.grapevine.starter.PeerAutoConfiguration} declares the beans
  * of a peer, and {@link io.grapevine.starter.PeerFactory} assembles and starts it.
  *
- * <p>The layers below are {@code payloads} and {@code transactions}, and above those {@code
- * handlers}. None of them uses this package.
+ * <p>The layers below are {@code settings}, {@code payloads} and {@code transactions}, and above
+ * those {@code handlers}. None of them uses this package.
  *
  * <p>These beans share their context with an application, so they must not change its behaviour.
  * {@link io.grapevine.starter.EmbeddedConfiguration} applies in every application except

@@ -430,7 +430,7 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
   }
 
   @Override
-  public boolean takesOver() {
+  public boolean mayClaim() {
     // Keep claiming jobs from a temporary store while draining, because no other requester can
     // finish them.
     return config.queue().maxActive() > 0 && !(isDraining && config.durable());

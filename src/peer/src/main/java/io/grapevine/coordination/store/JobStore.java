@@ -219,7 +219,7 @@ public interface JobStore extends JobReader, AutoCloseable {
      * Whether this peer may claim more jobs, either from dead requesters or from the queue in the
      * store.
      */
-    boolean takesOver();
+    boolean mayClaim();
 
     /**
      * Passes a store event to the scheduler: lane updates, claimed or lost jobs, and cancellations.

@@ -51,7 +51,7 @@ import org.jspecify.annotations.Nullable;
  * scheduler then suspends the job and reloads it through {@link SqlJobStore#unfinished}, because a
  * write that timed out may still have succeeded.
  *
- * <p>On PostgreSQL, several requesters share these tables. Each write of a claimed job is fenced by
+ * <p>On PostgreSQL, several requesters share the store. Each write of a claimed job is fenced by
  * the {@link Lease} in the same transaction, so a requester cannot modify jobs that were taken
  * over. Thread-safe.
  */
@@ -199,7 +199,7 @@ public final class JobWriter {
             .whenComplete((_, failure) -> ended(written, failure));
   }
 
-  /** Writes the history of a claimed job in the given transaction. */
+  /** Writes the history of a claimed job in a transaction that its caller has fenced. */
   public void update(WriteBatch batch, Change change) throws SQLException {
     updates.update(batch, change);
     if (change.job().status().isFinal()) {

@@ -619,7 +619,7 @@ public final class SqlJobStore implements JobStore {
     queue.lease().startRenewing(ownership, claims);
     queue.watch().start(ownership);
     maintenance.fileRetention().start();
-    if (ownership.takesOver()) {
+    if (ownership.mayClaim()) {
       maintenance.counts().start();
     }
   }

@@ -58,7 +58,7 @@ final class Arrivals {
    *
    * @param hasMore whether another pass should follow immediately
    */
-  public record Result(List<JobSpec> admitted, boolean hasMore) {}
+  record Result(List<JobSpec> admitted, boolean hasMore) {}
 
   Arrivals(WriteBatch batch, JobTables tables) {
     this.batch = batch;

@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * a fencing token. The requester renews the expiry three times per lease. All times come from the
  * database's clock, so the clocks of the peers do not matter. But an expired lease does not prove
  * that its holder is dead: the process may only be paused. Safety therefore rests on the epoch.
- * Every write of a job {@linkplain #fence checks the epoch} under a row lock in its own
+ * Every write of a claimed job {@linkplain #fence checks the epoch} under a row lock in its own
  * transaction, and a requester that takes over increments the epoch before it claims any job.
  *
  * <p>For example, with a lease of 15 seconds, requester A freezes at second 0. B finds A's lease
@@ -212,7 +212,7 @@ public final class Lease implements AutoCloseable {
       ownership.regained();
       claims.compareSoon();
     }
-    return !lost.get() && !isAlone && ownership.takesOver() && takeOver(claims)
+    return !lost.get() && !isAlone && ownership.mayClaim() && takeOver(claims)
         ? Duration.ZERO
         : tick;
   }
@@ -272,7 +272,7 @@ public final class Lease implements AutoCloseable {
         LOG.info(
             "The lease of requester {} has expired; its unfinished jobs can be taken over",
             other.peer());
-        writeUrgently(batch -> owners.fence(batch, other));
+        writeUrgently(batch -> owners.endEpoch(batch, other));
       }
       int taken = claims.takeOver(other.peer(), this::renewIfDue);
       if (taken > 0) {

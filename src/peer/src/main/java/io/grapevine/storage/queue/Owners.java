@@ -109,7 +109,7 @@ public final class Owners {
   }
 
   /** Ends the epoch of another requester, unless it has renewed its lease in the meantime. */
-  void fence(WriteBatch batch, Gone gone) throws SQLException {
+  void endEpoch(WriteBatch batch, Gone gone) throws SQLException {
     batch.add(
         sql.get("fence")
             .with("peer", gone.peer())

@@ -50,8 +50,8 @@ import org.springframework.jdbc.core.RowMapper;
  *
  * <p>A job skips the states that do not apply to it, so a plain one begins at {@code WORKER}. For
  * example, A and B have the same concurrency key, and C lists A in {@code after}. The first pass
- * finds A and B due, and grants the key to A, which was stored first. When A has succeeded, the
- * next pass grants the key to B, and moves C through {@code TIME} to {@code WORKER}.
+ * finds A and B due, and assigns the key to A, which was stored first. When A has succeeded, the
+ * next pass assigns the key to B, and moves C through {@code TIME} to {@code WORKER}.
  *
  * <p>The transaction that finishes a job does not update the jobs that wait for it. Instead, a job
  * that others may wait for is flagged as {@code awaited}, so storing its outcome adds it to a
@@ -133,7 +133,7 @@ public final class Promotion {
     processFinishedJobs();
     promoteDueJobs();
     for (int maxJobs = 2; !keys.isEmpty(); maxJobs *= 8) {
-      grantKeys(maxJobs);
+      assignKeys(maxJobs);
     }
     var _ = tables.awaitEnds(batch, unsettled);
     RowMapper<Ready> mapper =
@@ -333,10 +333,10 @@ public final class Promotion {
   }
 
   /**
-   * Grants each concurrency key to at most {@code maxJobs} of its first waiting jobs. A key stays
+   * Assigns each concurrency key to at most {@code maxJobs} of its first waiting jobs. A key stays
    * in {@link #keys} if all of those jobs obtained it, because its limit may allow more holders.
    */
-  private void grantKeys(int maxJobs) throws SQLException {
+  private void assignKeys(int maxJobs) throws SQLException {
     Sql next = sql("next_of_keys").with("due", now).with("most", maxJobs);
     List<Sql> rows = keys.stream().map(key -> next.with("name", key)).toList();
     RowMapper<Candidate> mapper =
@@ -357,21 +357,21 @@ public final class Promotion {
     }
     Set<JobId> locked =
         tables.lockedElsewhere(batch, allowed.values().stream().flatMap(List::stream).toList());
-    List<JobId> granted = new ArrayList<>();
+    List<JobId> assigned = new ArrayList<>();
     keys.clear();
     allowed.forEach(
         (key, jobs) -> {
           List<JobId> free = jobs.stream().takeWhile(job -> !locked.contains(job)).toList();
-          granted.addAll(free);
+          assigned.addAll(free);
           if (free.size() == maxJobs) {
             keys.add(key);
           } else if (free.size() < jobs.size()) {
             Optional.ofNullable(freedBy.get(key)).ifPresent(unsettled::add);
           }
         });
-    if (!granted.isEmpty()) {
-      batch.execute(sql("grant_keys").with("now", now).with("ids", granted));
-      ready.addAll(granted);
+    if (!assigned.isEmpty()) {
+      batch.execute(sql("assign_keys").with("now", now).with("ids", assigned));
+      ready.addAll(assigned);
     }
   }
 

@@ -113,12 +113,13 @@ public final class QueueWatch implements AutoCloseable {
   /** Processes all due work, and returns the delay until the next poll. */
   private Duration poll() {
     Ownership owner = requireNonNull(ownership);
-    QueueState state = database.query(tables.sql("look"), (row, _) -> readState(row)).single();
+    QueueState state =
+        database.query(tables.sql("queue_state"), (row, _) -> readState(row)).single();
     signals.setHasSuccessors(state.hasSuccessors() || state.hasArrivals());
     if (state.hasCancellations()) {
       claims.cancellations().forEach(owner::report);
     }
-    if (!owner.takesOver()) {
+    if (!owner.mayClaim()) {
       return MAX_SLEEP;
     }
     Duration rulesIn = reportRules(owner);

@@ -1,4 +1,4 @@
-/** Stores a worker's results until their requesters have confirmed them. */
+/** Stores a worker's results until their requesters have acknowledged them. */
 @NullMarked
 package io.grapevine.storage.results;
 

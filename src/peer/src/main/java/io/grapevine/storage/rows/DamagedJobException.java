@@ -3,8 +3,8 @@ package io.grapevine.storage.rows;
 import io.grapevine.job.data.DamagedDataException;
 
 /**
- * Signals that one job's history is corrupt. The rest of the store is not affected. Other packages
- * recognize it by its cause, a {@link DamagedDataException}.
+ * Signals that one job's history is corrupt. The rest of the store is not affected. Code outside
+ * the store recognizes it by its cause, a {@link DamagedDataException}.
  */
 public final class DamagedJobException extends RuntimeException {
 

@@ -37,7 +37,10 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Inserts new jobs, with their keys, labels and links to other jobs. */
+/**
+ * Inserts new jobs, with their keys, labels and links to other jobs. Instances for the same tables
+ * are equal, so a commit gathers all their jobs into one bulk write.
+ */
 public record JobInserts(JobTables tables) implements WriteBatch.ListWrite<JobInserts.Insertion> {
   /** Timeouts are capped at this value, so that deadlines do not overflow their column. */
   private static final Duration MAX_TIMEOUT = Duration.ofDays(36_500);

@@ -36,8 +36,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and locks the rows of jobs. {@link JobInserts}, {@link JobUpdates} and {@link JobDeletions}
- * write them, and {@link JobListing} searches them.
+ * Reads and locks the rows of jobs, and has the small writes that several classes share. {@link
+ * JobInserts}, {@link JobUpdates} and {@link JobDeletions} have the others, and {@link JobListing}
+ * searches.
  *
  * @param self this requester
  */

@@ -1,4 +1,4 @@
--- The statements of SqlJobFiles and FileReview. See the header of jobs/jobs.sql for the file format.
+-- The statements of SqlJobFiles and FileReview. See the header of rows/jobs.sql for the file format.
 
 -- name: insert_use
 INSERT INTO ${schema}.file_uses (job, digest, role, client, size, media_type, since)

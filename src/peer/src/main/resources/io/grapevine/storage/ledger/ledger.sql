@@ -1,4 +1,4 @@
--- The statements of LedgerTables. See the header of jobs/jobs.sql for the file format.
+-- The statements of LedgerTables. See the header of rows/jobs.sql for the file format.
 
 -- name: insert_job
 INSERT INTO ${schema}.ledger_jobs (scope, job, envelope) SELECT * FROM ${rows scope bigint, job bytea, envelope bigint}

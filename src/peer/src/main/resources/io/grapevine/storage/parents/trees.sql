@@ -1,4 +1,4 @@
--- The statements for parent jobs and their children. See the header of jobs.sql for the file format.
+-- The statements for parent jobs and their children. See the header of rows/jobs.sql for the file format.
 
 -- name: is_mine
 (requester = :self OR (SELECT 1 FROM ${schema}.owners WHERE peer = requester AND fenced = 0 AND lease_until > :now_millis) IS NULL)

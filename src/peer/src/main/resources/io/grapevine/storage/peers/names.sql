@@ -1,4 +1,4 @@
--- The statements of SqlPeerNames. See the header of jobs.sql for the file format.
+-- The statements of SqlPeerNames. See the header of rows/jobs.sql for the file format.
 
 -- name: load
 SELECT peer, name, last_seen, departed FROM ${schema}.peer_names WHERE name <> '' ORDER BY departed, last_seen DESC LIMIT :limit

@@ -1,4 +1,4 @@
--- The statements of StoreNetwork. See the header of jobs.sql for the file format.
+-- The statements of StoreNetwork. See the header of rows/jobs.sql for the file format.
 
 -- name: record_addresses
 UPDATE ${schema}.owners SET addresses = :addresses WHERE peer = :peer

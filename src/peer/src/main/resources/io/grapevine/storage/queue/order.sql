@@ -1,4 +1,4 @@
--- The statements of SqlTreeOrder, which run only on SQLite. See the header of jobs.sql for the file format.
+-- The statements of SqlTreeOrder, which run only on SQLite. See the header of rows/jobs.sql for the file format.
 
 -- name: order_columns
 id, parent, client, type, lane, waits_for, batch

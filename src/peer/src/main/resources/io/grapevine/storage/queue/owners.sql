@@ -1,4 +1,4 @@
--- The statements of Owners. See the header of jobs.sql for the file format. Lease times are in
+-- The statements of Owners. See the header of rows/jobs.sql for the file format. Lease times are in
 -- milliseconds, according to the database's clock.
 
 -- name: begin_epoch

@@ -1,4 +1,4 @@
--- The statements of SqlQueues: pauses, rate limits and rewards. See the header of jobs.sql for the file format.
+-- The statements of SqlQueues: pauses, rate limits and rewards. See the header of rows/jobs.sql for the file format.
 
 -- name: select_rules
 SELECT type, paused, changed_at, rate_jobs, rate_per, reward, attempt_timeout, max_attempts, backoff_initial, backoff_max,

@@ -1,4 +1,4 @@
--- The statements of SqlResultStore. See the header of jobs.sql for the file format.
+-- The statements of SqlResultStore. See the header of rows/jobs.sql for the file format.
 
 -- name: by_key
 worker = :worker AND requester = :requester AND job = :job AND attempt = :attempt AND reservation = :reservation

@@ -1,4 +1,4 @@
--- The statements of the queue, for SQLite and PostgreSQL. Statements loads this file, and SqlParser resolves the
+-- The statements about jobs, for SQLite and PostgreSQL. Statements loads this file, and SqlParser resolves the
 -- placeholders. Tables are written as ${schema}.jobs, and parameters are named, as in :id. The tables are documented in
 -- storage/migration.
 --
@@ -254,7 +254,7 @@ SELECT id, cancellation FROM ${schema}.jobs WHERE cancellation IS NOT NULL AND o
 -- name: has_ends
 SELECT awaited FROM ${schema}.jobs WHERE awaited = 1 AND outcome IS NOT NULL ORDER BY awaited LIMIT 1
 
--- name: look
+-- name: queue_state
 SELECT
   (SELECT wake_at FROM ${schema}.jobs WHERE waits_for = 'TIME' ORDER BY wake_at LIMIT 1) AS next_due_at,
   (SELECT wake_at FROM ${schema}.jobs WHERE waits_for = 'WORKER' AND ${readable} ORDER BY wake_at LIMIT 1) AS next_expiry,
@@ -397,7 +397,7 @@ FROM ${schema}.jobs WHERE id ${in
   UNION ALL SELECT job FROM (SELECT job FROM ${schema}.job_arrivals WHERE concurrency_key = given.name ORDER BY job LIMIT 1) arrived}
 ORDER BY position, id LIMIT given.most
 
--- name: grant_keys
+-- name: assign_keys
 UPDATE ${schema}.jobs SET holds_key = 1, due_at = :now WHERE id ${anyOf :ids}
 
 -- name: locked_jobs

@@ -1,4 +1,4 @@
--- The statements of SqlScheduleStore. See the header of jobs.sql for the file format.
+-- The statements of SqlScheduleStore. See the header of rows/jobs.sql for the file format.
 
 -- name: version
 -- The number is EventCodec.VERSION.

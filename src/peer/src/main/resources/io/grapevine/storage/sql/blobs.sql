@@ -1,4 +1,4 @@
--- The statements of SqlBlobs. See the header of jobs/jobs.sql for the file format. A copy becomes a deletion candidate
+-- The statements of SqlBlobs. See the header of rows/jobs.sql for the file format. A copy becomes a deletion candidate
 -- once its kept_until has passed, so the value 1 means immediately. The value 0 marks a copy that was found to be in
 -- use, and -1 a copy that is being deleted.
 

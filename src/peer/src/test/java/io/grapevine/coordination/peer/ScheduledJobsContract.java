@@ -1603,7 +1603,7 @@ abstract class ScheduledJobsContract {
   /** Claims jobs, and then does nothing with them. */
   private static final class IdleOwner implements JobStore.Ownership {
     @Override
-    public boolean takesOver() {
+    public boolean mayClaim() {
       return true;
     }
 

@@ -128,7 +128,7 @@ public final class InMemoryJobStore implements StubJobStore {
     }
     if (cancellations.containsKey(id)) {
       owner.report(take(id));
-    } else if (job(id).status() != JobStatus.SCHEDULED && owner.takesOver()) {
+    } else if (job(id).status() != JobStatus.SCHEDULED && owner.mayClaim()) {
       if (timeLeft(id).isPositive()) {
         CompletableFuture.delayedExecutor(timeLeft(id).toNanos(), TimeUnit.NANOSECONDS)
             .execute(() -> endWhenDue(id));

@@ -8,9 +8,7 @@ import io.grapevine.coordination.store.JobQueryBuilder;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.storage.rows.JobListing;
-import io.grapevine.storage.rows.JobTables;
 import io.grapevine.storage.sql.Database;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -57,7 +55,6 @@ record PolledList(String name, String sql, List<Object> values) {
     lists.put("dead_children", page().scope(children).statuses(DEAD));
     lists.put("retrying_children", page().scope(children).isRetrying(true));
 
-    JobTables tables = new JobTables(StoredJobs.SELF, database, InstantSource.system());
     List<PolledList> all = new ArrayList<>();
     Object reads = ReflectionTestUtils.getField(database, "reads");
     lists.forEach(

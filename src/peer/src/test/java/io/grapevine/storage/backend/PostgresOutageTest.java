@@ -77,7 +77,7 @@ class PostgresOutageTest {
   /** Alone on its database, and therefore never suspected by anybody. */
   private static final class Unconcerned implements JobStore.Ownership {
     @Override
-    public boolean takesOver() {
+    public boolean mayClaim() {
       return true;
     }
 

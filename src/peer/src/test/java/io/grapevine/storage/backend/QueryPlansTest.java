@@ -107,11 +107,11 @@ class QueryPlansTest {
       assertThat(statements).hasSizeGreaterThan(40);
       // The first counts all waiting jobs, and the second reads only the first entry of each range.
       statements.removeAll(
-          List.of(tables.sql("count_unfinished").text(), tables.sql("look").text()));
+          List.of(tables.sql("count_unfinished").text(), tables.sql("queue_state").text()));
       assertThat(plan(database, tables.sql("count_unfinished").text()))
           .contains("SEARCH jobs USING COVERING INDEX jobs_waiting (waits_for>?)")
           .noneMatch(SCAN.asPredicate());
-      assertThat(plan(database, tables.sql("look").text()))
+      assertThat(plan(database, tables.sql("queue_state").text()))
           .filteredOn(SCAN.asPredicate().or(SORT.asPredicate()))
           .containsExactly("SCAN jobs USING INDEX jobs_cancelled");
       // This one sorts only the first few candidates of a key.

@@ -27,7 +27,7 @@ final class RecordingOwner implements JobStore.Ownership {
   }
 
   @Override
-  public boolean takesOver() {
+  public boolean mayClaim() {
     return true;
   }
 

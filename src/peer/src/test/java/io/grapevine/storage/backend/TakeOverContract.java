@@ -276,14 +276,14 @@ abstract class TakeOverContract {
     final List<List<JobEvent>> histories = new CopyOnWriteArrayList<>();
     final AtomicInteger lost = new AtomicInteger();
     final AtomicInteger regained = new AtomicInteger();
-    final boolean takesOver;
+    final boolean mayClaim;
 
     Successor() {
       this(true);
     }
 
-    Successor(boolean takesOver) {
-      this.takesOver = takesOver;
+    Successor(boolean mayClaim) {
+      this.mayClaim = mayClaim;
     }
 
     List<JobId> jobs() {
@@ -291,8 +291,8 @@ abstract class TakeOverContract {
     }
 
     @Override
-    public boolean takesOver() {
-      return takesOver;
+    public boolean mayClaim() {
+      return mayClaim;
     }
 
     void takenOver(SchedulerEvent.Recovered job) {
