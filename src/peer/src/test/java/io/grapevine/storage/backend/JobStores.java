@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 
 /** Opens stores for tests, most of which need only the jobs of a {@link SqlBackend}. */
 public final class JobStores {
@@ -20,7 +21,16 @@ public final class JobStores {
 
   public static SqlJobStore open(
       Database database, PeerId self, JobStoreConfig config, InstantSource clock) {
-    SqlBackend backend = SqlBackend.open(database, self, config, clock, Payee::machine);
+    return open(database, self, config, clock, Payee::machine);
+  }
+
+  static SqlJobStore open(
+      Database database,
+      PeerId self,
+      JobStoreConfig config,
+      InstantSource clock,
+      Function<PeerId, Payee> payees) {
+    SqlBackend backend = SqlBackend.open(database, self, config, clock, payees);
     BACKENDS.put(backend.jobs(), backend);
     return backend.jobs();
   }

@@ -129,13 +129,12 @@ abstract class JobTreesContract {
   void start() throws IOException {
     database = Database.open(DatabaseConfig.of(url()));
     store =
-        SqlBackend.open(
-                database,
-                identity.peerId(),
-                JobStores.config(Duration.ofDays(1), 1_000, 1 << 28, PATIENCE),
-                InstantSource.system(),
-                payees)
-            .jobs();
+        JobStores.open(
+            database,
+            identity.peerId(),
+            JobStores.config(Duration.ofDays(1), 1_000, 1 << 28, PATIENCE),
+            InstantSource.system(),
+            payees);
     Map<WorkType, Integer> slots = Map.of(SPLIT, 1, ECHO, 8, LOGIN, 8);
     peer =
         TestPeer.of(
