@@ -38,9 +38,11 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.Date;
 import java.util.Iterator;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -333,6 +335,7 @@ class WhoMayIT {
         new SignedJWT(
             new JWSHeader(JWSAlgorithm.RS256),
             new JWTClaimsSet.Builder()
+                .expirationTime(Date.from(Instant.now().plus(Duration.ofHours(1))))
                 .subject(subject)
                 .audience("grapevine")
                 .claim("scope", scope)
