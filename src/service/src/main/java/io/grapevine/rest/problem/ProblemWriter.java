@@ -46,6 +46,9 @@ public final class ProblemWriter {
   }
 
   static void write(HttpServletResponse response, ProblemDetail problem) throws IOException {
+    if (response.isCommitted()) {
+      return; // A client would take the problem for a part of its download, and resume after it.
+    }
     byte[] body = JSON.writeValueAsBytes(problem);
     response.setStatus(problem.getStatus());
     response.setContentType(MediaType.APPLICATION_PROBLEM_JSON_VALUE);

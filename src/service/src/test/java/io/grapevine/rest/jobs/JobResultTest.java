@@ -138,6 +138,30 @@ class JobResultTest extends RestTest {
     assertThat(CLIENT.send(request, BodyHandlers.discarding()).statusCode()).isEqualTo(503);
   }
 
+  /** A client resumes after the last byte that it has received, so it would keep any other. */
+  @Test
+  void downloadThatBreaksOffHasOnlyBytesOfTheResult() throws Exception {
+    Job job = service.given("echo", "1", Map.of());
+    AtomicBoolean isChecked = new AtomicBoolean();
+    Bytes.Source failing =
+        position -> {
+          if (position > 0 && isChecked.getAndSet(true)) {
+            throw new IOException("the database is restarting");
+          }
+          return "x".repeat(Bytes.MAX_PIECE).getBytes(UTF_8);
+        };
+    JobStories.succeed(service, job, "text/plain", "x");
+    service.deliver(
+        job.id(),
+        Content.of("text/plain", new byte[0]).from(Bytes.of(failing, 2L * Bytes.MAX_PIECE)));
+
+    String answer = rawAnswer("GET /api/v1/jobs/" + job.id() + "/result", "Host: localhost");
+
+    String body = answer.split("\r\n\r\n", 2)[1];
+    assertThat(body.length()).isBetween(1, Bytes.MAX_PIECE);
+    assertThat(body.replace("x", "")).isEmpty();
+  }
+
   @Test
   @ExtendWith(OutputCaptureExtension.class)
   void damagedResultIsALoggedProblemAndItsJobCanBeRead(CapturedOutput log) throws Exception {
