@@ -322,7 +322,8 @@ export class Job<Result = unknown> {
   async #download(part: string, signal?: AbortSignal): Promise<Response> {
     const [client, path] = [this.#client, `${this.#path}/${part}`];
     // Any string in a result could look like a link, so only the files that the peer lists are downloaded.
-    const headers = { Accept: 'application/vnd.grapevine.files+json, */*;q=0.1' };
+    // A proxy that compresses drops the length, and may then end a cut download as if it were complete.
+    const headers = { Accept: 'application/vnd.grapevine.files+json, */*;q=0.1', 'Accept-Encoding': 'identity' };
     const first = await client.request(path, { signal, headers });
     let reader = first.body!.getReader();
     let [delivered, read] = [0, 0];

@@ -8,6 +8,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { gzipSync } from 'node:zlib';
 import { Client, JobFailed } from 'grapevine-client';
 
 const client = new Client();
@@ -390,3 +391,26 @@ for (const status of [206, 200]) {
     assert.deepEqual(statuses, [200, status, status]);
   });
 }
+
+test('a cut download continues behind a proxy that compresses it', async t => {
+  const job = await client.submit('reverse', new Blob(['987654321']));
+  let isCut = false;
+  // Like Caddy 2.6, this proxy ends a compressed response properly although the peer's response was cut.
+  const proxy = createHttpServer(async (request, response) => {
+    const { authorization, accept, range } = request.headers;
+    const answer = await fetch(client.url + request.url, { headers: { authorization, accept, ...(range && { range }) } });
+    const body = Buffer.from(await answer.arrayBuffer());
+    const headers = Object.fromEntries(answer.headers);
+    if (isCut || !request.url.endsWith('/result')) return response.writeHead(answer.status, headers).end(body);
+    isCut = true;
+    if (!request.headers['accept-encoding']?.includes('gzip')) {
+      return response.writeHead(200, headers).write(body.subarray(0, 3), () => response.destroy());
+    }
+    delete headers['content-length'];
+    response.writeHead(200, { ...headers, 'content-encoding': 'gzip' }).end(gzipSync(body.subarray(0, 3)));
+  }).listen(0, '127.0.0.1');
+  t.after(() => proxy.close().closeAllConnections());
+  await once(proxy, 'listening');
+  const result = await new Client({ url: `http://127.0.0.1:${proxy.address().port}` }).job(job.id).result();
+  assert.equal(await result.text(), '123456789');
+});
