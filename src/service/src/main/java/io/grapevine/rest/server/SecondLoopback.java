@@ -90,7 +90,7 @@ final class SecondLoopback implements WebServerFactoryCustomizer<TomcatServletWe
   @SuppressWarnings("unchecked") // Spring Boot's own customizers accept any handler of HTTP.
   private static Connector copyConnector(
       TomcatServletWebServerFactory first, InetAddress address, int port) {
-    Connector connector = new Connector(UnderscoreHostProtocol.class.getName());
+    Connector connector = new Connector(HttpProtocol.class.getName());
     connector.setThrowOnFailure(true);
     connector.setPort(port);
     connector.setProperty("address", address.getHostAddress());

@@ -158,7 +158,7 @@ class ServerConfiguration {
     if (!settings.containsProperty("server.tomcat.basedir")) {
       factory.setBaseDirectory(emptyDirectory());
     }
-    factory.setProtocol(UnderscoreHostProtocol.class.getName());
+    factory.setProtocol(HttpProtocol.class.getName());
     factory.addContextCustomizers(
         context -> {
           if (context.getParent() instanceof StandardHost host) {
