@@ -14,6 +14,7 @@ import io.micrometer.tracing.Tracer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -123,6 +124,34 @@ class TracesIT {
     assertThat(endpointHeard).containsExactly("00-" + TRACE + "-" + CLIENT_SPAN + "-01");
     assertThat(spans).isEmpty();
     assertThat(requester.getBeansOfType(Tracer.class)).isEmpty();
+  }
+
+  @Test
+  void jobsGoOnWhileTheCollectorDoesNotAnswer() throws Exception {
+    try (var collector = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+      String[] settings = {
+        "--management.opentelemetry.tracing.export.otlp.endpoint=http://127.0.0.1:%s/v1/traces"
+            .formatted(collector.getLocalPort()),
+        "--management.opentelemetry.tracing.export.otlp.timeout=10m",
+        "--management.opentelemetry.tracing.export.timeout=10m",
+        "--management.opentelemetry.tracing.export.schedule-delay=100ms",
+        "--management.opentelemetry.tracing.export.max-queue-size=4",
+        "--management.opentelemetry.tracing.export.max-batch-size=4"
+      };
+      ConfigurableApplicationContext requester = start("requester", settings);
+      startWorker(requester, settings);
+      String sampled = "00-" + TRACE + "-" + CLIENT_SPAN + "-01";
+      submit(requester, sampled);
+      collector.setSoTimeout((int) PATIENCE.toMillis());
+
+      try (var _ = collector.accept()) {
+        for (int i = 0; i < 10; i++) {
+          submit(requester, sampled);
+        }
+      }
+    }
+
+    assertThat(endpointHeard).hasSize(11);
   }
 
   private void startWorker(ConfigurableApplicationContext requester, String... more) {

@@ -38,6 +38,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.boot.SpringApplication;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.http.ContentDisposition;
+import org.springframework.web.util.UriUtils;
 import tools.jackson.databind.JsonNode;
 
 /** Forms, uploads, downloads and the parts of trees over HTTP, with one real peer. */
@@ -210,6 +211,24 @@ class FilesTest {
     assertThat(get(pathOf(job) + "/result", "Accept", "json").body()).isEqualTo(result.body());
     assertThat(job.at("/result/json")).isEqualTo(RestTest.JSON.readTree(result.body()));
     assertThat(RestTest.header(get(pathOf(job) + "/payload"), TYPE)).isEqualTo(WITH_FILES);
+  }
+
+  @Test
+  void linkKeepsAnOddNameAndLeadsBelowThePathOfAProxy() throws Exception {
+    String name = "a+b&name=c#d 100% ä.txt";
+    String header = "; filename*=UTF-8''" + UriUtils.encode(name, UTF_8);
+    String job = pathOf(run("mirror", form(part("a", header, "x"))));
+    String[] proxy = {"X-Forwarded-Prefix", "/work"};
+
+    String link = RestTest.JSON.readTree(get(job + "/result", proxy).body()).path("a").asString();
+
+    assertThat(link).startsWith("/work/api/v1/" + job + "/files/");
+    JsonNode result = RestTest.JSON.readTree(get(job, proxy).body()).path("result");
+    assertThat(result.at("/json/a").asString()).isEqualTo(link);
+    assertThat(result.at("/files/0/url").asString()).isEqualTo(link);
+    var file = get(link.substring("/work".length()), proxy);
+    assertThat(file.body()).isEqualTo("x");
+    assertThat(nameOf(file)).isEqualTo(name);
   }
 
   @Test
