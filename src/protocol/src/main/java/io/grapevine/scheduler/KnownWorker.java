@@ -76,6 +76,11 @@ final class KnownWorker {
   /** The fraction of a run time by which a result may be late and still count as on time. */
   private static final double LATENESS_TOLERANCE = 0.25;
 
+  /**
+   * A run that takes this many times as long as earlier ones can no longer be predicted from them.
+   */
+  private static final int OVERDUE_FACTOR = 3;
+
   private final PeerId id;
   private final Reliability reliability;
   private final Deque<FreeSlot> slots = new ArrayDeque<>();
@@ -568,6 +573,15 @@ final class KnownWorker {
             .min()
             .orElse(0);
     return left > 0 ? Duration.ofMillis(Math.round(left * 1e3)) : null;
+  }
+
+  /**
+   * Whether most of the worker's current runs have taken much longer than expected, and than its
+   * latest successful run. The expected time alone can be too low while few runs are known.
+   */
+  boolean isOverdue(double usual, Instant now) {
+    double last = latest.isEmpty() ? 0 : latest.getLast().seconds(now);
+    return median(running.values(), now) > Math.max(usualSeconds(usual), last) * OVERDUE_FACTOR;
   }
 
   private static double median(Collection<Stopwatch> stopwatches, Instant now) {

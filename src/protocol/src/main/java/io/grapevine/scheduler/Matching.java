@@ -16,6 +16,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
 
 /**
@@ -167,7 +168,7 @@ final class Matching {
     double reach = Math.max(1, (double) registry.offers().inReach(now) / options.size());
     if (!isTried
         && policy == SelectionPolicy.SOONEST
-        && reach * jobsDoneSooner(best, options, now) >= waiting) {
+        && reach * jobsDoneSooner(best, options, registry.usualSeconds(), now) >= waiting) {
       return waitUntil(now.plus(part(best.seconds, RECHECKS_PER_RUN)));
     }
     return Optional.of(new Choice(best.worker, ranked.reason));
@@ -250,12 +251,24 @@ final class Matching {
         one -> !(one.isPresent(now) || one.hasSpareCapacity()) || !job.mayStartAt(one, now));
     workers.removeIf(one -> isDelayedUntil(registry.throttle().nextAt(one.id()), now));
     workers.removeIf(one -> isDelayedUntil(registry.quarantine().allowedFrom(one, job, now), now));
-    if (workers.stream()
-        .anyMatch(
-            one -> !job.hasTried(one.id()) && (one.free(now) > 0 || one.hasSpareCapacity()))) {
-      workers.removeIf(one -> job.hasTried(one.id()));
-    }
+    avoid(workers, one -> job.hasTried(one.id()), now);
+    // Quarantine needs a healthy worker to compare with, so that worker must get a job first.
+    avoid(
+        workers,
+        one ->
+            one.reliability().keepsFailing()
+                && !registry.quarantine().isInQuarantine(one, job, now),
+        now);
     return workers;
+  }
+
+  /** Removes the matching workers, provided that another one can take the job now. */
+  private static void avoid(
+      List<KnownWorker> workers, Predicate<KnownWorker> isAvoided, Instant now) {
+    if (workers.stream()
+        .anyMatch(one -> !isAvoided.test(one) && (one.free(now) > 0 || one.hasSpareCapacity()))) {
+      workers.removeIf(isAvoided);
+    }
   }
 
   private List<Option> options(WaitingJob job, WorkerRegistry registry, Instant now) {
@@ -312,12 +325,16 @@ final class Matching {
     return workDone.applyAsDouble(option.worker.id()) + option.worker.running() * option.seconds;
   }
 
-  /** How many jobs faster workers can finish in the time that the chosen one needs for one. */
-  private static double jobsDoneSooner(Option chosen, List<Option> options, Instant now) {
+  /**
+   * How many jobs faster workers can finish in the time that the chosen one needs for one. An
+   * overdue worker does not count, because its runs may last for any time.
+   */
+  private static double jobsDoneSooner(
+      Option chosen, List<Option> options, double usual, Instant now) {
     double jobs = 0;
     for (Option other : options) {
       double times = chosen.cost / other.cost;
-      if (times > EQUAL_FACTOR) {
+      if (times > EQUAL_FACTOR && !other.worker.isOverdue(usual, now)) {
         jobs += other.worker.jobsWithin(times * other.seconds, other.seconds, now);
       }
     }

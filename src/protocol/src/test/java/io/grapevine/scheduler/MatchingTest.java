@@ -33,6 +33,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class MatchingTest {
   private static final Instant ALL_ANSWERED = Instant.EPOCH;
@@ -177,6 +179,19 @@ class MatchingTest {
     assertThat(choose(99)).as("both keep failing").contains(1);
   }
 
+  /** Only a job on the healthy worker can put the broken one into quarantine. */
+  @ParameterizedTest
+  @EnumSource(SelectionPolicy.class)
+  void workerThatKeepsFailingIsNotPreferredToAFreeOneThatHasNotWorkedRecently(
+      SelectionPolicy policy) {
+    matching = matching(policy);
+    worker(1, 1, Duration.ofSeconds(1));
+    worker(2, 1, Duration.ofSeconds(9));
+    workDone.put(2, 9.0);
+    fail(1, 20);
+    assertThat(choose(1)).contains(2);
+  }
+
   @Test
   void successEndsAQuarantine() {
     worker(1, 1, Duration.ofSeconds(1));
@@ -271,6 +286,27 @@ class MatchingTest {
     worker(2, 1, Duration.ofSeconds(2));
     assertThat(choose(1)).isEmpty();
     now = now.plusSeconds(2);
+    assertThat(choose(1)).contains(2);
+  }
+
+  /** The second worker has just run a job of an hour, or its bid reports such a run. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void jobDoesNotWaitBehindALongRunBecauseTheFreeWorkerHadALongerOne(boolean isReported) {
+    Duration hour = Duration.ofHours(1);
+    worker(1, 1, Duration.ofSeconds(1));
+    worker(2, 1, null);
+    if (!isReported) {
+      Attempt attempt = award(2);
+      run(1);
+      now = now.plus(hour);
+      attempt.end = AttemptEnd.SUCCEEDED;
+      registry.ended(attempt, now);
+      worker(1, 1, Duration.ofSeconds(1));
+    }
+    award(1);
+    now = now.plusSeconds(60);
+    worker(2, 1, hour);
     assertThat(choose(1)).contains(2);
   }
 
