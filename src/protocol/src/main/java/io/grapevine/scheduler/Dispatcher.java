@@ -460,7 +460,7 @@ final class Dispatcher {
       } else if (job instanceof Lane lane && lane.remainingClaimSize() == 0) {
         // Jobs behind this lane must wait until the store has answered the lane's claim.
         claiming.add(kind);
-      } else if (!isBehind && queue.mayStart(id)) {
+      } else if (!isBehind && queue.mayStart(id, job.spec())) {
         // If an earlier job found no slot, do not let workers hold later jobs. Those would take
         // every slot that becomes free, and starve the earlier job.
         if (start(id, job, !unserved.containsKey(kind), now)) {
@@ -577,7 +577,7 @@ final class Dispatcher {
    */
   Optional<Grant> grantOutOfTurn(WaitingJob job, Instant now) {
     JobId id = job.spec().id();
-    return isAllowed(job) && queue.mayStart(id)
+    return isAllowed(job) && queue.mayStart(id, job.spec())
         ? choose(id, job, true, now).map(choice -> grant(job, choice, 1, now).getFirst())
         : Optional.empty();
   }

@@ -125,7 +125,7 @@ record WaitReasons(Dispatcher dispatcher, JobQueue queue) {
       cause = budget.isPaused() ? Cause.PAUSED : Cause.RATE_LIMIT;
     } else if (!queue.fairQueue().has(id) || (allowed.isEmpty() && !able.isEmpty())) {
       cause = Cause.RETRY;
-    } else if (!queue.mayStart(id)) {
+    } else if (!queue.mayStart(id, job)) {
       cause = Cause.REQUESTER_FULL;
     } else if (dispatcher.waitsToOffer(Kind.of(job))) {
       cause = Cause.SLOT;

@@ -21,7 +21,9 @@ import io.grapevine.job.message.Offer;
 import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
+import io.grapevine.scheduler.queue.JobQueueLimits;
 import io.grapevine.testing.JobSamples;
+import io.grapevine.testing.Settings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -107,6 +109,26 @@ class IsolationTest {
     }
     fixture.run(SECOND.multipliedBy(5));
     assertSucceeded(200, 900);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void jobsThatOneWorkerHoldsOrHasLostDoNotStopAnotherType(boolean isLost) {
+    fixture =
+        new SchedulerFixture(
+            Settings.scheduler(SchedulerFixture.SELF, new JobQueueLimits(8, 10_000, 100, 10_000)));
+    SchedulerFixture.Machine greedy = fixture.worker(1, 1_000, Duration.ofDays(1));
+    greedy.only(type(1).type());
+    fixture.worker(2, 1, SHORT).only(ECHO);
+    IntStream.range(0, 8).forEach(_ -> fixture.submit(spec(type(1), "ada", NORMAL)));
+    fixture.run(SECOND);
+    if (isLost) {
+      fixture.lose(greedy);
+    }
+
+    fixture.submit(spec(PLAIN, "bob", NORMAL));
+    fixture.run(SECOND.multipliedBy(10));
+    assertSucceeded(8);
   }
 
   // Priorities and turns

@@ -2,6 +2,7 @@ package io.grapevine.scheduler.queue;
 
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Bytes;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -18,6 +19,9 @@ public final class JobQueue {
   private final FairQueue queue = new FairQueue();
   private final Quota active;
   private final Quota waiting;
+
+  /** The number of active jobs of each work type that has any. */
+  private final Map<WorkType, Integer> activeByType = new LinkedHashMap<>();
 
   /** A job, its position in the queue, and the quota that it counts against. */
   private record Entry(JobSpec job, FairQueue.Place place, Quota quota) {}
@@ -59,7 +63,15 @@ public final class JobQueue {
 
   private void count(@Nullable Entry entry, int change) {
     if (entry != null) {
-      entry.quota().add(change, entry.job().payload().bytes().heapSize());
+      count(entry.quota(), entry.job().type(), change, entry.job().payload().bytes().heapSize());
+    }
+  }
+
+  private void count(Quota quota, WorkType type, int change, long size) {
+    quota.add(change, size);
+    if (quota == active) {
+      activeByType.merge(type, change, Integer::sum);
+      activeByType.remove(type, 0);
     }
   }
 
@@ -80,18 +92,22 @@ public final class JobQueue {
   }
 
   /** Whether the limits allow this job to have a worker. */
-  public boolean mayStart(JobId job) {
+  public boolean mayStart(JobId job, JobSpec spec) {
     Entry entry = entries.get(job);
-    return active.isBelow(1) || (entry != null && entry.quota() == active);
+    return remainingActiveCapacity(spec) > 0 || (entry != null && entry.quota() == active);
   }
 
   /**
    * Returns how many more jobs like the given one may become active. The last one may exceed the
-   * byte limit.
+   * byte limit. A work type without an active job may always start one, so that jobs which are
+   * stuck on the workers of one type do not stop all others.
    */
   public int remainingActiveCapacity(JobSpec like) {
     long fitting = Math.ceilDiv(active.maxBytes - active.bytes, expectedBytes(like));
-    return (int) Math.min(active.maxJobs - (long) active.jobs, fitting);
+    int remaining = (int) Math.min(active.maxJobs - (long) active.jobs, fitting);
+    return activeByType.containsKey(like.type()) || active.maxJobs == 0
+        ? remaining
+        : Math.max(1, remaining);
   }
 
   /**
@@ -99,7 +115,7 @@ public final class JobQueue {
    * this.
    */
   public void expect(JobSpec like, int count) {
-    active.add(count, expectedBytes(like));
+    count(active, like.type(), count, expectedBytes(like));
   }
 
   /** Estimates a job's memory use. At most one chunk of a large payload is in memory. */

@@ -70,10 +70,10 @@ class JobQueueTest {
       submit(number, 1);
     }
     startAll();
-    assertThat(queue.mayStart(job(1))).isTrue();
+    assertThat(queue.mayStart(job(1), spec(1, 1))).isTrue();
     queue.stop(job(1));
     assertThat(startAll()).containsExactly(job(3));
-    assertThat(queue.mayStart(job(1))).isFalse();
+    assertThat(queue.mayStart(job(1), spec(1, 1))).isFalse();
   }
 
   @Test
@@ -109,7 +109,7 @@ class JobQueueTest {
   private List<JobId> startAll() {
     List<JobId> started = new ArrayList<>();
     Optional<JobId> next = queue.fairQueue().next(KINDS);
-    while (next.isPresent() && queue.mayStart(next.get())) {
+    while (next.isPresent() && queue.mayStart(next.get(), spec(1, 1))) {
       queue.start(next.get());
       started.add(next.get());
       next = queue.fairQueue().next(KINDS);

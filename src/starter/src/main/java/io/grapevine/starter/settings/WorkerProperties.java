@@ -28,8 +28,8 @@ import org.springframework.util.unit.DataSize;
  * @param maxPayloadSize largest payload that this worker accepts, including its files
  * @param maxResultsDisk maximum disk space for unfetched results, excluding their files; the oldest
  *     are removed first; 0 means that results do not survive a restart
- * @param hours daily time window in which this machine accepts jobs, such as 22:00-07:00; defaults
- *     to all day
+ * @param hours daily time window in which this machine accepts jobs, such as 22:00-07:00, in its
+ *     own time zone, which is usually UTC in a container; defaults to all day
  * @param attributes attributes that jobs can require of this worker, such as region=eu; name, cpus,
  *     memory-mb, gpus, gpu-model, os and arch are detected automatically; code-version replaces the
  *     version that is shown for its code
