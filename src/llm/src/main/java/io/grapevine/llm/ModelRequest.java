@@ -1,5 +1,6 @@
 package io.grapevine.llm;
 
+import java.util.Set;
 import io.grapevine.job.Content;
 import io.grapevine.work.WorkFailedException;
 import java.util.List;
@@ -19,6 +20,11 @@ import tools.jackson.databind.node.ObjectNode;
  * @param model the model name that the client used
  */
 record ModelRequest(String url, ObjectNode body, String model) {
+  /**
+   * The members that hold a URL, besides those that end in {@code _url}. SGLang's embeddings have
+   * {@code image} and {@code video}.
+   */
+  private static final Set<String> URL_MEMBERS = Set.of("url", "image", "video");
 
   /**
    * Parses a payload that matches the schema.
@@ -47,7 +53,7 @@ record ModelRequest(String url, ObjectNode body, String model) {
       String name = member.getKey();
       JsonNode value = member.getValue();
       boolean isRemote =
-          (name.equals("url") || name.endsWith("_url"))
+          (URL_MEMBERS.contains(name) || name.endsWith("_url"))
               ? !value.path("url").stringValue(value.stringValue("")).startsWith("data:")
               : List.of("content", "output", "source").contains(name) && hasRemotePart(value);
       if (isRemote) {

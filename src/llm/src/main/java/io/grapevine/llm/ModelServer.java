@@ -38,7 +38,7 @@ final class ModelServer {
     this.client = client;
     this.watch =
         new ServerWatch(
-            client.toString(), client::probe, client::abortAll, background, System::nanoTime);
+            client.toString(), client::probe, background, System::nanoTime);
   }
 
   /** Returns the last known state of the server, or empty if it is unavailable. Never blocks. */
@@ -56,8 +56,6 @@ final class ModelServer {
     EndpointResponse response;
     try {
       response = client.send(path, body, job.timeLeft(), it -> EndpointResponse.read(it, job));
-    } catch (ServerClient.HangException silent) {
-      throw WorkFailedException.retryable("the model server has stopped answering");
     } catch (IOException fault) {
       watch.failed();
       String detail = "the model server " + BoundedHttpClient.describe(fault);

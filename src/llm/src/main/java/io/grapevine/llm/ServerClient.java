@@ -46,11 +46,7 @@ final class ServerClient {
   private final @Nullable String key;
   private final int defaultSlots;
   private final Map<String, String> aliases;
-  private final Set<HttpUriRequestBase> open = ConcurrentHashMap.newKeySet();
   private volatile boolean isKeyMissing;
-
-  /** Thrown when a request is aborted because the server has stopped responding, even to probes. */
-  static final class HangException extends IOException {}
 
   /**
    * @param url the server's URL; a trailing {@code /v1}, which OpenAI clients expect, is removed
@@ -83,25 +79,7 @@ final class ServerClient {
       request.setHeader(HttpHeaders.AUTHORIZATION, "Bearer " + key);
     }
     List<InetAddress> addresses = List.of(InetAddress.getAllByName(url.host()));
-    open.add(request);
-    try {
-      return client.exchange(url, addresses, request, limit, reader);
-    } catch (IOException | IllegalStateException fault) {
-      if (open.contains(request)) {
-        throw fault;
-      }
-      throw new HangException();
-    } finally {
-      open.remove(request);
-    }
-  }
-
-  /** Aborts all in-flight requests, which then throw a {@link HangException}. */
-  void abortAll() {
-    for (HttpUriRequestBase request : List.copyOf(open)) {
-      open.remove(request);
-      request.cancel();
-    }
+    return client.exchange(url, addresses, request, limit, reader);
   }
 
   /** Queries the server for its models and slots. Used as a {@link ServerWatch.Probe}. */

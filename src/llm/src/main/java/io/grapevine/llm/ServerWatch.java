@@ -30,19 +30,12 @@ final class ServerWatch {
    */
   static final Duration OTHER_INTERVAL = Duration.ofMinutes(1);
 
-  /**
-   * Number of consecutive probe timeouts after which a server is considered hung rather than busy.
-   */
-  static final int MAX_CONSECUTIVE_TIMEOUTS = 3;
-
   private static final Logger LOG = LoggerFactory.getLogger(ServerWatch.class);
 
   private final String server;
   private final Probe probe;
-  private final Runnable onHang;
   private final Executor executor;
   private final LongSupplier nanoTime;
-  private final AtomicInteger consecutiveTimeouts = new AtomicInteger();
   private @Nullable ServerState state;
   private boolean isProbing;
   private volatile boolean wasAvailable;
@@ -63,13 +56,11 @@ final class ServerWatch {
 
   /**
    * @param server the address of the server, for the log
-   * @param onHang called when the server accepts connections but repeatedly fails to respond
    */
   ServerWatch(
-      String server, Probe probe, Runnable onHang, Executor executor, LongSupplier nanoTime) {
+      String server, Probe probe, Executor executor, LongSupplier nanoTime) {
     this.server = server;
     this.probe = probe;
-    this.onHang = onHang;
     this.executor = executor;
     this.nanoTime = nanoTime;
     this.nextProbe = nanoTime.getAsLong();
@@ -94,13 +85,8 @@ final class ServerWatch {
     try {
       found = probe.probe(before);
       interval = found == null && !wasAvailable ? OTHER_INTERVAL : INTERVAL;
-      consecutiveTimeouts.set(0);
-    } catch (ExchangeTimeoutException | SocketTimeoutException silent) {
-      if (consecutiveTimeouts.incrementAndGet() >= MAX_CONSECUTIVE_TIMEOUTS) {
-        onHang.run();
-      }
     } catch (IOException fault) {
-      // Do not abort in-flight requests: a server that has closed its port may still complete them.
+      // Running requests go on, because some servers answer a probe only between two requests.
       interval = wasAvailable ? STARTING_INTERVAL : INTERVAL;
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();

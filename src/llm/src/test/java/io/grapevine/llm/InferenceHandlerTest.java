@@ -3,6 +3,7 @@ package io.grapevine.llm;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import static org.awaitility.Awaitility.await;
 
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
@@ -27,6 +28,7 @@ import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
@@ -216,6 +218,8 @@ class InferenceHandlerTest {
       value = {
         "messages; {'type':'image_url','image_url':{'url':'http://10.0.0.1/'}}",
         "messages; {'type':'tool_result','content':[{'source':{'type':'url','url':'http://a/'}}]}",
+        "input; {'image':'http://10.0.0.1/'}",
+        "input; {'video':'file:///etc/passwd'}",
         "input; {'type':'input_image','image_url':'file:///etc/passwd'}"
       })
   void modelServerFetchesNoImages(String member, String part) throws Exception {
@@ -291,21 +295,37 @@ class InferenceHandlerTest {
     assertThat(first.sharesSlotsWith(handler.readiness(wanted("c")))).isFalse();
   }
 
+  /** The server of llama-cpp-python lists its models only between two requests. */
   @Test
-  void requestToAHangingServerIsAbortedAndCanBeRetried() throws Exception {
-    ServerClient hung = clientOf(server);
+  @Tag("slow")
+  void requestSucceedsAlthoughItsServerAnswersNoProbesMeanwhile() throws Exception {
+    InferenceHandler handler = handler(server);
+    CountDownLatch begun = new CountDownLatch(1);
+    AtomicInteger probes = new AtomicInteger();
     server.slowJson(
         CHAT,
+        out -> {
+          begun.countDown();
+          end.await();
+          out.write(new byte[] {'{', '}'});
+        });
+    FutureTask<String> answer =
+        new FutureTask<>(() -> handler.run(chat()).content().bytes().text());
+    Thread.ofVirtual().start(answer);
+    begun.await();
+    server.slowJson(
+        "/v1/models",
         _ -> {
-          hung.abortAll();
+          probes.incrementAndGet();
           end.await();
         });
-    InferenceHandler handler =
-        new InferenceHandler(List.of(new ModelServer(hung, Runnable::run)), true);
-    Failure failure =
-        catchThrowableOfType(WorkFailedException.class, () -> handler.run(chat())).failure();
-    assertThat(failure.retryable()).isTrue();
-    assertThat(failure.detail()).contains("has stopped answering");
+
+    await()
+        .atMost(Duration.ofMinutes(2))
+        .until(() -> handler.readiness(wanted("m")).obstacle() != null && probes.get() >= 3);
+    end.countDown();
+
+    assertThat(answer.get()).isEqualTo("{}");
   }
 
   @Test

@@ -19,13 +19,12 @@ class ServerWatchTest {
           true, 1, new TreeMap<>(Map.of("llama3:latest", new Model("llama3:latest", "digest"))));
 
   private final Deque<Runnable> looks = new ArrayDeque<>();
-  private int aborts;
   private Duration now = Duration.ZERO;
   private @Nullable ServerState there = FOUND;
   private @Nullable IOException fault;
   private final ServerWatch watch =
       new ServerWatch(
-          "http://h", before -> look(), () -> aborts++, looks::add, () -> now.toNanos());
+          "http://h", before -> look(), looks::add, () -> now.toNanos());
 
   private @Nullable ServerState look() throws IOException {
     if (fault != null) {
@@ -75,21 +74,7 @@ class ServerWatchTest {
   }
 
   @Test
-  void silentServerGetsNoNewRequestsAndRunningOnesAreAbortedAfterRepeatedTimeouts() {
-    looksAfter(Duration.ZERO);
-    fault = new SocketTimeoutException("late");
-    for (int failure = 1; failure < ServerWatch.MAX_CONSECUTIVE_TIMEOUTS; failure++) {
-      assertThat(looksAfter(ServerWatch.INTERVAL)).isTrue();
-      assertThat(watch.state()).isEmpty();
-    }
-    assertThat(aborts).isZero();
-    looksAfter(ServerWatch.INTERVAL);
-    assertThat(watch.state()).isEmpty();
-    assertThat(aborts).isOne();
-  }
-
-  @Test
-  void serverThatRestartsIsAskedOftenAndKeepsItsRequests() {
+  void serverThatRestartsIsAskedOften() {
     looksAfter(Duration.ZERO);
     fault = new ConnectException("refused");
     looksAfter(ServerWatch.INTERVAL);
@@ -101,7 +86,6 @@ class ServerWatchTest {
     fault = null;
     looksAfter(ServerWatch.STARTING_INTERVAL);
     assertThat(watch.state()).contains(FOUND);
-    assertThat(aborts).isZero();
   }
 
   @Test
