@@ -1,5 +1,7 @@
 package io.grapevine.work.http;
 
+import org.apache.hc.client5.http.protocol.HttpClientContext;
+import java.net.SocketException;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
@@ -158,7 +160,7 @@ public final class BoundedHttpClient implements AutoCloseable {
   private <T> T send(
       HttpHost target, HttpUriRequestBase request, HttpClientResponseHandler<T> reader)
       throws IOException {
-    ClassicHttpResponse response = client.executeOpen(target, request, null);
+    ClassicHttpResponse response = open(target, request);
     try {
       return reader.handleResponse(response);
     } catch (HttpException malformed) {
@@ -167,6 +169,20 @@ public final class BoundedHttpClient implements AutoCloseable {
       // Cancel first, because close() would drain the rest of the body, however large it is.
       request.cancel();
       Closer.closeQuietly(response);
+    }
+  }
+
+  /** Java reports an unreachable network as a plain {@link SocketException}, like a reset. */
+  private ClassicHttpResponse open(HttpHost target, HttpUriRequestBase request) throws IOException {
+    HttpClientContext context = HttpClientContext.create();
+    try {
+      return client.executeOpen(target, request, context);
+    } catch (SocketException fault) {
+      boolean wasConnected = context.getEndpointDetails() != null;
+      if (wasConnected || fault instanceof ConnectException) {
+        throw fault;
+      }
+      throw (IOException) new NoRouteToHostException(fault.getMessage()).initCause(fault);
     }
   }
 

@@ -58,6 +58,10 @@ public record EndpointResponse(
               : Responses.content(response).readNBytes(MAX_ERROR_SIZE);
       return of(response, Content.of(mediaType, body));
     }
+    if (!Responses.header(response, HttpHeaders.CONTENT_ENCODING).matches("(?i)|identity")) {
+      throw WorkFailedException.retryable(
+          "The endpoint's response has a Content-Encoding. Send the result without one.");
+    }
     Function<Digest, Blob> noReferences =
         _ -> {
           throw new IllegalArgumentException("an endpoint has to send the bytes of each file");

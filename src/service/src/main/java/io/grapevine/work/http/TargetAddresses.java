@@ -17,8 +17,6 @@ import java.util.concurrent.TimeoutException;
  * are dialled, which prevents DNS rebinding between the check and the connection.
  */
 public final class TargetAddresses {
-  private static final int MAX_ADDRESSES = 4;
-
   private final TargetPolicy policy;
   private final NameResolver resolver;
   private final String advice;
@@ -49,7 +47,7 @@ public final class TargetAddresses {
       Optional<String> refusal = policy.refusal(address, port);
       if (refusal.isPresent()) {
         reason = refusal.get();
-      } else if (allowed.size() < MAX_ADDRESSES) {
+      } else {
         allowed.add(address);
       }
     }

@@ -223,6 +223,13 @@ class EndpointCallTest {
   }
 
   @Test
+  void compressedResultFailsTheAttempt() {
+    answers.add("200 OK\nContent-Encoding: gzip\n\nbytes");
+
+    assertThatThrownBy(() -> run(TestContext.of("{}"))).hasMessageContaining("Content-Encoding");
+  }
+
+  @Test
   void cancelledJobIsDeletedAtTheEndpoint() throws Exception {
     answers.add("202 Accepted\nLocation: /runs/1");
     Thread job = Thread.ofVirtual().start(() -> assertInterrupted());
