@@ -27,7 +27,7 @@ def read(gate: str) -> dict:
     Path(gate).touch()
     while Path(gate).exists():
         time.sleep(0.05)
-    return {"edition": Path("edition").read_text().strip()}
+    return {"edition": Path("edition").read_text().strip(), "library": Path("library/edition").read_text().strip()}
 """
 
 
@@ -39,6 +39,8 @@ def test_worker_follows_a_branch_and_drains_before_each_change(tmp_path, cleanup
     monkeypatch.setenv("JAVA_TOOL_OPTIONS", " ".join(QUICK_START))
     monkeypatch.setenv("UV_CACHE_DIR", str(tmp_path / "cache"))
     monkeypatch.setenv("XDG_CACHE_HOME", os.devnull)  # The launcher would train its cache in the background.
+    monkeypatch.setenv("GIT_ALLOW_PROTOCOL", "file")  # The submodule is a local folder.
+    library = tmp_path / "library"
     project, checkout, gate, log = (tmp_path / name for name in ("project", "checkout", "gate", "log"))
     network = {"network.listen": free_address(), "network.secret-file": "secret", "network.mdns": "false"}
     network["network.outside-addresses"] = network["network.listen"]
@@ -48,10 +50,9 @@ def test_worker_follows_a_branch_and_drains_before_each_change(tmp_path, cleanup
     def sh(script, folder=project):
         return subprocess.check_output(["sh", "-ec", script], cwd=folder, text=True).strip()
 
-    def commit(change):
-        return sh(
-            f"{change}; git add .; git -c user.name=Ada -c user.email=ada@example.com commit -qm Edit; git rev-parse @"
-        )
+    def commit(change, folder=project):
+        author = "-c user.name=Ada -c user.email=ada@example.com"
+        return sh(f"{change}; git add .; git {author} commit -qm Edit; git rev-parse @", folder)
 
     def api(path, body=None):
         key = (server.folder / "data/access.key").read_text().strip()
@@ -71,15 +72,18 @@ def test_worker_follows_a_branch_and_drains_before_each_change(tmp_path, cleanup
     def finish_job(job):
         gate.unlink()  # A second attempt would close the gate again, and never end.
         until("the job succeeds", lambda: api(job)["status"] == "SUCCEEDED")
-        return api(f"{job}/result")["edition"]
+        return api(f"{job}/result")
 
     (project / "wheels").mkdir(parents=True)
     for wheel in wheels:
         shutil.copy(wheel, project / "wheels")
     (project / "tasks.py").write_text(TASKS)
     sh(re.search(r"(?s)```sh\n(uv init.*?)source ", (ROOT / "docs/guides/install.md").read_text())[1])
-    first = commit("git init -qb main; git config core.compression 0; echo one >edition")
-    sh(f"git clone -q project checkout; cp '{ROOT}/docs/examples/follow-branch/follow' .", tmp_path)
+    library.mkdir()
+    commit("git init -qb main; echo one >edition", library)
+    sh(f"git init -qb main; git config core.compression 0; git submodule -q add '{library}'")
+    first = commit("echo one >edition")
+    sh(f"git clone -q --recurse-submodules project checkout; cp '{ROOT}/docs/examples/follow-branch/follow' .", tmp_path)
     until("the server answers", lambda: api("workers"))
     invitation = sh(f"'{JAVA}' -jar '{JAR}' invite read", server.folder)
     loopback = {"network.listen": free_address(), "network.mdns": "false"}
@@ -106,20 +110,21 @@ def test_worker_follows_a_branch_and_drains_before_each_change(tmp_path, cleanup
     # The running job still sees its own files, and a stale lock file starts no worker.
     stale = commit("git branch -m main; echo two >edition; uv add --frozen colorama")
     logged(f"Draining {first}")
-    assert finish_job(job) == "one"
+    assert finish_job(job) == {"edition": "one", "library": "one"}
     logged(f"Could not install {stale}", times=2)
     assert f"Starting {stale}" not in log.read_text()
 
-    # A failed start is repeated, and the mended commit gets its new library.
+    # A failed start is repeated, and the mended commit gets its new library and its new submodule.
     broken = commit("uv lock; echo 'import missing' >>tasks.py")
     logged(f"Starting {broken}", times=2)
-    mended = commit("sed -i s/missing/colorama/ tasks.py")
+    commit("echo two >edition", library)
+    mended = commit("sed -i s/missing/colorama/ tasks.py; git -C library pull -q")
     job = begin_job(mended)
 
     # Even a second SIGTERM lets the job finish.
     follow.terminate()
     logged(f"Draining {mended}")
     follow.terminate()
-    assert finish_job(job) == "two"
+    assert finish_job(job) == {"edition": "two", "library": "two"}
     until("the script ends", lambda: follow.poll() == 0)
     assert (tmp_path / "data/peer.key").exists() and not (checkout / "data").exists()
