@@ -1,10 +1,10 @@
 package io.grapevine.llm;
 
-import java.util.Set;
 import io.grapevine.job.Content;
 import io.grapevine.work.WorkFailedException;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.hc.core5.http.ContentType;
 import org.apache.hc.core5.http.HttpEntity;

@@ -36,9 +36,7 @@ final class ModelServer {
    */
   ModelServer(ServerClient client, Executor background) {
     this.client = client;
-    this.watch =
-        new ServerWatch(
-            client.toString(), client::probe, background, System::nanoTime);
+    this.watch = new ServerWatch(client.toString(), client::probe, background, System::nanoTime);
   }
 
   /** Returns the last known state of the server, or empty if it is unavailable. Never blocks. */

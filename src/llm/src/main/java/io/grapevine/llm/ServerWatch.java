@@ -1,12 +1,9 @@
 package io.grapevine.llm;
 
-import io.grapevine.work.http.ExchangeTimeoutException;
 import java.io.IOException;
-import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -57,8 +54,7 @@ final class ServerWatch {
   /**
    * @param server the address of the server, for the log
    */
-  ServerWatch(
-      String server, Probe probe, Executor executor, LongSupplier nanoTime) {
+  ServerWatch(String server, Probe probe, Executor executor, LongSupplier nanoTime) {
     this.server = server;
     this.probe = probe;
     this.executor = executor;

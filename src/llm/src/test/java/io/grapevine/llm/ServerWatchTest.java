@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.net.ConnectException;
-import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -23,8 +22,7 @@ class ServerWatchTest {
   private @Nullable ServerState there = FOUND;
   private @Nullable IOException fault;
   private final ServerWatch watch =
-      new ServerWatch(
-          "http://h", before -> look(), looks::add, () -> now.toNanos());
+      new ServerWatch("http://h", before -> look(), looks::add, () -> now.toNanos());
 
   private @Nullable ServerState look() throws IOException {
     if (fault != null) {

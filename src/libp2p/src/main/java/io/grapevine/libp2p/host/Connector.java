@@ -154,6 +154,11 @@ final class Connector implements ConnectionListener {
         : upgradeInbound(opener.open(), address, ConnectionPath.PUNCHED);
   }
 
+  /** See {@link Host#mayBeDenied}. */
+  boolean mayBeDenied(Multiaddr address) {
+    return address.ip().map(this::isDenied).orElse(!deniedNetworks.isEmpty());
+  }
+
   private boolean isDenied(InetAddress address) {
     return deniedNetworks.stream().anyMatch(range -> range.contains(address));
   }

@@ -295,6 +295,14 @@ public final class Host implements Swarm {
   }
 
   /**
+   * Whether the address is in one of the {@linkplain HostBuilder#deniedNetworks denied networks}.
+   * If there are any, this is true for each host name, since a name can resolve to any address.
+   */
+  public boolean mayBeDenied(Multiaddr address) {
+    return connector.mayBeDenied(address);
+  }
+
+  /**
    * Whether a peer belongs to the private network. Always true if the host has no private network.
    */
   public boolean isMember(PeerId peer) {

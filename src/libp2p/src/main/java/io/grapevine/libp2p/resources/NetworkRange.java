@@ -18,8 +18,13 @@ public record NetworkRange(InetAddress first, int bits) {
   private static final int MAPPED_BITS = 96;
 
   public NetworkRange {
+    first = address(masked(first.getAddress(), bits));
+  }
+
+  /** Converts a mapped address to IPv4, which Java's resolver does not do for an AAAA record. */
+  private static InetAddress address(byte[] bytes) {
     try {
-      first = InetAddress.getByAddress(masked(first.getAddress(), bits));
+      return InetAddress.getByAddress(bytes);
     } catch (UnknownHostException e) {
       throw new IllegalStateException("an IP address must have 4 or 16 bytes", e);
     }
@@ -79,7 +84,8 @@ public record NetworkRange(InetAddress first, int bits) {
 
   /** Whether the address is in this range. */
   public boolean contains(InetAddress address) {
-    return Arrays.equals(masked(address.getAddress(), bits), first.getAddress());
+    byte[] bytes = address(address.getAddress()).getAddress();
+    return Arrays.equals(masked(bytes, bits), first.getAddress());
   }
 
   /** Returns the range in CIDR notation. */

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.libp2p.multiformats.MalformedException;
+import java.net.Inet6Address;
 import java.net.InetAddress;
+import java.util.HexFormat;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -38,6 +40,16 @@ class NetworkRangeTest {
       throws Exception {
     assertThat(NetworkRange.parse(range).contains(InetAddress.ofLiteral(address)))
         .isEqualTo(inside);
+  }
+
+  /** Java converts a mapped literal to IPv4, but not the AAAA record of a name. */
+  @Test
+  void rangeContainsAMappedAddressThatANameResolvesTo() throws Exception {
+    byte[] mapped = HexFormat.of().parseHex("00000000000000000000ffff0a010203");
+    InetAddress resolved = Inet6Address.getByAddress("mapped.test", mapped, -1);
+
+    assertThat(NetworkRange.parse("10.0.0.0/8").contains(resolved)).isTrue();
+    assertThat(NetworkRange.parse("11.0.0.0/8").contains(resolved)).isFalse();
   }
 
   @ParameterizedTest

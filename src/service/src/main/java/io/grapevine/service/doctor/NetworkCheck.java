@@ -172,7 +172,9 @@ record NetworkCheck(
     }
     String name = peer.map(names::label).orElse("the bootstrap peer");
     String subject = peer.isPresent() ? "peer " + name : "bootstrap";
-    Diagnosis why = Diagnosis.of(name, addresses.stream().map(Multiaddr::withoutPeer).toList());
+    List<Multiaddr> allowed = allowedToProbe(addresses);
+    Diagnosis why =
+        allowed.isEmpty() ? denied(name, failures.getFirst()) : Diagnosis.of(name, allowed);
     if (why.cause() == Cause.OPEN) {
       String lead = "Something else answers at the address of " + name + ": ";
       String advice = adviceOnNewAddress(peer);
@@ -211,6 +213,22 @@ record NetworkCheck(
           case NO_ROUTE -> why.advice();
         };
     return Optional.of(new Finding(hasMet ? severity : Severity.ERROR, subject, message, advice));
+  }
+
+  /** A probe opens its own socket, so the host cannot keep it out of a denied network. */
+  private List<Multiaddr> allowedToProbe(List<Multiaddr> addresses) {
+    return addresses.stream()
+        .filter(address -> address.isPlainTcp() && !host.mayBeDenied(address))
+        .map(Multiaddr::withoutPeer)
+        .toList();
+  }
+
+  private static Diagnosis denied(String name, IOException failure) {
+    return new Diagnosis(
+        Cause.NO_ROUTE,
+        "This machine cannot dial %s: %s.".formatted(name, failure.getMessage()),
+        "Check that it is running, and that grapevine.network.access.denied-networks does not"
+            + " contain its address.");
   }
 
   /**
@@ -310,8 +328,8 @@ record NetworkCheck(
   /** Diagnoses why an online peer cannot be dialled at its announced addresses. */
   private Optional<Diagnosis> diagnose(PeerId peer) {
     List<Multiaddr> stated =
-        AddressScope.of(host.addresses()).admitted(host.peerStore().addresses(peer));
-    stated = stated.stream().filter(Multiaddr::isPlainTcp).toList();
+        allowedToProbe(
+            AddressScope.of(host.addresses()).admitted(host.peerStore().addresses(peer)));
     if (stated.isEmpty() || !membership.isPrivate()) {
       return Optional.empty();
     }

@@ -11,11 +11,14 @@ import io.grapevine.job.Version;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.Multiaddr;
+import io.grapevine.libp2p.resources.NetworkRange;
 import io.grapevine.membership.Rights;
 import io.grapevine.network.membership.JoinClient;
 import io.grapevine.network.membership.Membership;
 import io.grapevine.network.membership.MembershipFile;
 import io.grapevine.testing.NoArchive;
+import java.net.InetSocketAddress;
+import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -27,6 +30,8 @@ import java.util.concurrent.Callable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Real hosts with real lists of members. src/test/system/nat has what needs firewalls and NATs. */
 class NetworkCheckTest {
@@ -51,7 +56,7 @@ class NetworkCheckTest {
       this(name, Version.AGENT);
     }
 
-    Machine(String name, String agent) throws Exception {
+    Machine(String name, String agent, NetworkRange... denied) throws Exception {
       if (machines.isEmpty()) {
         Membership.found(keys, file);
       } else {
@@ -66,6 +71,7 @@ class NetworkCheckTest {
               .agentVersion(agent)
               .listenAddresses(listen)
               .network(membership)
+              .deniedNetworks(List.of(denied))
               .build();
       host.start();
       membership.serve(host, names);
@@ -195,6 +201,20 @@ class NetworkCheckTest {
     nas.bootstrap = List.of(Multiaddr.parse("/ip4/127.0.0.1/tcp/1"));
 
     nas.finds(".*127.0.0.1:1.*Start the peer there.*");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"/ip4/127.0.0.1", "/dns4/localhost"})
+  void addressInADeniedNetworkIsNotProbed(String address) throws Exception {
+    Machine nas = new Machine("nas", Version.AGENT, NetworkRange.of("127.0.0.0/8"));
+    try (ServerSocketChannel denied = ServerSocketChannel.open()) {
+      denied.bind(new InetSocketAddress("127.0.0.1", 0)).configureBlocking(false);
+      nas.bootstrap = List.of(Multiaddr.parse(address + "/tcp/" + denied.socket().getLocalPort()));
+
+      nas.finds(".*is in a denied network.*denied-networks.*");
+
+      assertThat(denied.accept()).isNull();
+    }
   }
 
   @Test

@@ -1,17 +1,17 @@
 package io.grapevine.work.http;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import java.util.concurrent.FutureTask;
-import java.net.ServerSocket;
-import java.net.Socket;
-import java.net.SocketException;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.testing.RawServer;
 import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.SocketException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.FutureTask;
 import javax.net.ssl.SSLContext;
 import org.apache.hc.client5.http.classic.methods.HttpGet;
 import org.apache.hc.core5.http.HttpResponse;
