@@ -198,9 +198,8 @@ class EmbeddedConfiguration {
   }
 
   @Bean
-  @Lazy(false)
-  FailureEvents grapevineFailureEvents(Peer peer, ApplicationContext context) {
-    return new FailureEvents(peer.coordination(), context);
+  FailureEvents grapevineFailureEvents(ApplicationContext context) {
+    return new FailureEvents(() -> context.getBean(Peer.class).coordination(), context);
   }
 
   @Bean

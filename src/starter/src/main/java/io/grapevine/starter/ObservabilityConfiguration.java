@@ -26,6 +26,7 @@ import io.grapevine.observability.PeerGauges;
 import io.grapevine.observability.RequesterGauges;
 import io.grapevine.observability.Spans;
 import io.grapevine.observability.TraceRelay;
+import io.grapevine.starter.handlers.FailureEvents;
 import io.grapevine.starter.settings.PeerProperties;
 import io.grapevine.starter.settings.Role;
 import io.grapevine.storage.sql.GroupWriter;
@@ -66,7 +67,8 @@ class ObservabilityConfiguration {
       JobEventLogger log,
       @Nullable Meters meters,
       ObjectProvider<Spans> tracer,
-      @Nullable TraceRelay relay) {
+      @Nullable TraceRelay relay,
+      @Nullable FailureEvents failures) {
     List<CoordinationListener> listeners = new ArrayList<>(List.of(log));
     JobTracing tracing = JobTracing.NONE;
     Spans spans = tracer.getIfAvailable();
@@ -80,6 +82,9 @@ class ObservabilityConfiguration {
     }
     if (meters != null) {
       listeners.addFirst(meters.jobs());
+    }
+    if (failures != null) {
+      listeners.add(failures);
     }
     return new PeerObservers(
         meters == null ? NetworkObserver.NONE : meters.network(), listeners, tracing);

@@ -5,7 +5,7 @@ import io.grapevine.coordination.monitoring.JobTracing;
 import io.grapevine.network.NetworkObserver;
 import java.util.List;
 
-/** The metrics, logging and tracing listeners of a peer. */
+/** The listeners of a peer, for metrics, logs, traces and application events. */
 record PeerObservers(
     NetworkObserver network, List<CoordinationListener> coordination, JobTracing tracing)
     implements AutoCloseable {
