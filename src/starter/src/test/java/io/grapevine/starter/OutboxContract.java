@@ -142,6 +142,22 @@ abstract class OutboxContract extends TransactionsContract {
   }
 
   @Test
+  void jobThatIsDeletedBeforeItsRowIsNotRelayedAgain() throws Exception {
+    Peer peer = context.getBean(Peer.class);
+    JobSpec job = jobForLetter("tidy");
+    JobId id = ClientViews.id(job.id());
+    // Another instance has relayed the job, and has not deleted its row yet.
+    peer.store().relay(peer.coordination().admission().entry(job), null).join();
+    assertThat(letter(id)).isEqualTo("Dear tidy");
+    leaveRow(ownTable(), job);
+
+    jobs.delete(id);
+    awaitArrivals();
+
+    assertThat(jobs.find(id)).isEmpty();
+  }
+
+  @Test
   void refusedRowsHoldUpNoOthers() throws Exception {
     // The store refuses a job as long as its predecessor is in a transaction that is still open.
     JobId last =

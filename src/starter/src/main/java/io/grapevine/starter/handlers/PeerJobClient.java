@@ -529,7 +529,7 @@ public final class PeerJobClient implements JobClient, SmartLifecycle {
   public boolean delete(JobId id) {
     Job job = stored(id).orElse(null);
     Optional<String> refusal =
-        job == null ? Optional.empty() : callStore(() -> deletions().delete(job));
+        job == null ? Optional.empty() : callStore(() -> prepareDeletion(List.of(job)).delete(job));
     if (refusal.isPresent()) {
       throw new IllegalStateException(refusal.get());
     }
@@ -537,10 +537,14 @@ public final class PeerJobClient implements JobClient, SmartLifecycle {
   }
 
   int deleteSelected(List<Job> jobs) {
-    return jobs.size() - callStore(() -> deletions().deleteSelected(jobs)).size();
+    return jobs.size() - callStore(() -> prepareDeletion(jobs).deleteSelected(jobs)).size();
   }
 
-  private Deletions deletions() {
+  private Deletions prepareDeletion(List<Job> jobs) {
+    parts
+        .get()
+        .transactions()
+        .ifPresent(it -> it.beforeDeletion(jobs.stream().map(Job::id).toList()));
     return new Deletions(service().store(), service());
   }
 

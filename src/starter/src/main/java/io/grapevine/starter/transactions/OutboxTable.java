@@ -55,8 +55,8 @@ public final class OutboxTable {
       Set.of("H2", "HSQL Database Engine", "Apache Derby", "SQLite");
 
   private final DataSource dataSource;
+  private final JdbcTemplate template;
   private final JdbcClient sql;
-
   private final String storeId;
 
   /** A job in the outbox, with its idempotency key. */
@@ -68,11 +68,10 @@ public final class OutboxTable {
 
   /** Ignores rows for other stores than the one with the given id. */
   public OutboxTable(DataSource dataSource, String storeId) {
-    JdbcTemplate template = new JdbcTemplate(dataSource);
+    template = new JdbcTemplate(dataSource);
     template.setMaxRows(PAGE);
     this.dataSource = dataSource;
     this.sql = JdbcClient.create(template);
-
     this.storeId = storeId;
   }
 
@@ -169,7 +168,7 @@ public final class OutboxTable {
             "SELECT id FROM " + NAME + " WHERE store_id = :store AND id > :after ORDER BY id")
         .param("store", storeId)
         .param("after", last == null ? "0" : last.toString())
-        .query((row, _) -> new JobId(UUID.fromString(row.getString("id"))))
+        .query(OutboxTable::id)
         .list();
   }
 
@@ -207,10 +206,25 @@ public final class OutboxTable {
     }
   }
 
-  /** Deletes the rows for the given jobs (at most {@link #PAGE}). */
-  void delete(List<JobId> jobs) {
-    sql.sql("DELETE FROM " + NAME + " WHERE id IN (:ids)")
+  /** Returns those of the given jobs (at most {@link #PAGE}) that have a row. */
+  List<JobId> idsAmong(List<JobId> jobs) {
+    return sql.sql("SELECT id FROM " + NAME + " WHERE id IN (:ids)")
         .param("ids", jobs.stream().map(JobId::toString).toList())
-        .update();
+        .query(OutboxTable::id)
+        .list();
+  }
+
+  private static JobId id(ResultSet row, int number) throws SQLException {
+    return new JobId(UUID.fromString(row.getString("id")));
+  }
+
+  /**
+   * Deletes the rows for the given jobs one by one, and in order to avoid deadlocks. With {@code
+   * IN}, MariaDB would wait for every open transaction that has inserted a row.
+   */
+  void delete(List<JobId> jobs) {
+    template.batchUpdate(
+        "DELETE FROM " + NAME + " WHERE id = ?",
+        jobs.stream().map(JobId::toString).sorted().map(id -> new Object[] {id}).toList());
   }
 }

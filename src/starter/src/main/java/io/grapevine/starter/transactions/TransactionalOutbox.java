@@ -34,6 +34,7 @@ import org.slf4j.event.Level;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.util.function.SingletonSupplier;
 
@@ -52,8 +53,8 @@ import org.springframework.util.function.SingletonSupplier;
  *
  * <p>A row may be relayed twice, by two instances or after a crash. This still creates only one
  * job, because the id is the store's primary key, and a job starts only after it is claimed from
- * the store. A job can run again only if it has no idempotency key and all instances stay down
- * until the store has deleted the finished job.
+ * the store. A job without an idempotency key would run again if it were deleted from the store
+ * before its row, so the client calls {@link #beforeDeletion}.
  */
 public final class TransactionalOutbox extends JobTransactions implements SmartLifecycle {
   private static final Logger LOG = LoggerFactory.getLogger(TransactionalOutbox.class);
@@ -76,8 +77,8 @@ public final class TransactionalOutbox extends JobTransactions implements SmartL
   private final Supplier<Optional<String>> missingTable;
 
   /**
-   * Runs the sweep in explicit transactions, since the application's connections may have
-   * auto-commit disabled.
+   * Deletes rows in transactions of their own, since the application's connections may have
+   * auto-commit disabled, and a caller's transaction may roll back.
    */
   private final TransactionTemplate transactions;
 
@@ -105,6 +106,7 @@ public final class TransactionalOutbox extends JobTransactions implements SmartL
     this.store = store;
     this.table = table;
     this.transactions = new TransactionTemplate(new DataSourceTransactionManager(dataSource));
+    transactions.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
     // Prepare the table as late as possible, since the application's migrations may create it.
     this.missingTable =
         SingletonSupplier.of(
@@ -192,6 +194,18 @@ public final class TransactionalOutbox extends JobTransactions implements SmartL
   @Override
   public void awaitArrivals() {
     awaitBriefly(CompletableFuture.allOf(relaying.values().toArray(CompletableFuture<?>[]::new)));
+  }
+
+  @Override
+  public void beforeDeletion(List<JobId> jobs) {
+    if (missingTable.get().isEmpty()) {
+      // Read first, because there is rarely a row, and deleting may need a second connection.
+      pages(jobs).map(table::idsAmong).filter(rows -> !rows.isEmpty()).forEach(this::deleteRows);
+    }
+  }
+
+  private void deleteRows(List<JobId> jobs) {
+    transactions.executeWithoutResult(_ -> table.delete(jobs));
   }
 
   private static void awaitBriefly(CompletableFuture<Void> arrival) {
@@ -282,7 +296,7 @@ public final class TransactionalOutbox extends JobTransactions implements SmartL
 
   private void deleteRelayed() {
     for (List<JobId> page : pages(relayed).toList()) {
-      transactions.executeWithoutResult(_ -> table.delete(page));
+      deleteRows(page);
       page.forEach(relayed::remove);
     }
   }
