@@ -30,6 +30,7 @@ import org.springframework.jdbc.core.RowMapper;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.util.FileSystemUtils;
+import org.sqlite.SQLiteErrorCode;
 
 /** An open, fully migrated database, with one connection for writes and a small pool for reads. */
 public final class Database implements AutoCloseable {
@@ -267,8 +268,13 @@ public final class Database implements AutoCloseable {
           parser, file.toString(), writing, SqliteFile.reading(file), config, false, resource);
     } catch (SQLException broken) {
       release(resource);
+      String advice =
+          broken.getErrorCode() == SQLiteErrorCode.SQLITE_CORRUPT.code
+              ? ". Restore a backup into an empty folder, without the old -wal and -shm files."
+              : "";
       throw new StoreException(
-          "The store %s cannot be opened: %s".formatted(file, broken.getMessage()), broken);
+          "The store %s cannot be opened: %s%s".formatted(file, broken.getMessage(), advice),
+          broken);
     } catch (RuntimeException unusable) {
       release(resource);
       throw unusable;

@@ -70,9 +70,7 @@ public final class HandlerRunner implements JobRunner {
 
   /** WORKER_STOPPING hands the job back without using up an attempt. */
   private static final Failure RAN_OUT =
-      Failure.transientFailure(
-          FailureCode.WORKER_STOPPING,
-          "The disk of this peer was full, so the job is waiting for disk space.");
+      Failure.transientFailure(FailureCode.WORKER_STOPPING, "The disk of this peer was full.");
 
   /** Delay after a timeout before a handler that is still running is reported as overdue. */
   private static final Duration OVERDUE = Duration.ofSeconds(1);

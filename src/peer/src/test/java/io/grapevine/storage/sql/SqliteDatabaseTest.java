@@ -12,6 +12,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Arrays;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -38,6 +39,17 @@ class SqliteDatabaseTest extends DatabaseContract {
         .hasMessageContaining("is in use by another peer");
     first.close();
     Database.open(DatabaseConfig.of(url)).close();
+  }
+
+  @Test
+  void damagedFileIsRefusedWithAdvice() throws IOException {
+    Path file = directory.resolve("damaged.db");
+    DatabaseConfig config = DatabaseConfig.of("jdbc:sqlite:" + file);
+    Database.open(config).close();
+    Files.write(file, Arrays.copyOf(Files.readAllBytes(file), 8192));
+
+    assertThatThrownBy(() -> Database.open(config))
+        .hasMessageContaining("Restore a backup into an empty folder");
   }
 
   @Test

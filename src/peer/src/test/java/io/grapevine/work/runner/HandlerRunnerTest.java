@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.JobRunner.RunListener;
 import io.grapevine.coordination.monitoring.JobTracing;
+import io.grapevine.files.FakeDisk;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
@@ -30,6 +31,7 @@ import io.grapevine.worker.WorkerEffect.StartRun;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.LocalTime;
@@ -41,12 +43,14 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.IntFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -143,6 +147,32 @@ class HandlerRunnerTest {
     assertThat(done.usage().resultSize()).isEqualTo(3);
     assertThat(done.usage().runTime()).isBetween(Duration.ZERO, LONG);
     assertThat(runner.running()).isZero();
+  }
+
+  @Test
+  void ownRunIsThrottledOnlyWhileTheDiskHasNoSpaceBesideTheOtherRuns(@TempDir Path root)
+      throws Exception {
+    Content payload = JobSamples.files(JobSamples.blob(10_000));
+    FakeDisk disk = new FakeDisk();
+    disk.room = payload.size();
+    HandlerRunner runner =
+        Runners.of(
+            new HandlerCatalog(List.of(TestHandler.of(_ -> blockIgnoringInterrupts()))),
+            Map.of(TestHandler.TYPE, 2),
+            new RunnerConfig(disk.open(root), FIRST.requester(), GRACE, LONG, 2));
+    made.set(runner);
+    IntFunction<StartRun> run =
+        n -> new StartRun(Runs.assignment(n), TestHandler.TYPE, payload, LONG, null, 1, Map.of());
+    runner.start(run.apply(1), heard);
+    assertThat(awaited(entered)).isTrue();
+
+    runner.start(run.apply(2), heard);
+    assertThat(heard.awaitFailure().code()).isEqualTo(FailureCode.THROTTLED);
+
+    release.countDown();
+    assertThat(heard.awaitDone().assignment()).isEqualTo(FIRST);
+    runner.start(run.apply(3), heard);
+    assertThat(heard.awaitDone().assignment()).isEqualTo(Runs.assignment(3));
   }
 
   @Test
