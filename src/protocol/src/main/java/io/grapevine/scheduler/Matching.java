@@ -26,7 +26,7 @@ import java.util.function.ToDoubleFunction;
  * <ol>
  *   <li>A worker is eligible if it accepts the job, and is held back neither by the {@link
  *       QuarantinePolicy} nor by the {@link Throttle}. A worker that has already tried this job is
- *       a last resort.
+ *       a last resort, and so is a failing one that cannot be compared with another yet.
  *   <li>The slot with the soonest expected result wins. Estimates within 25 % count as equal, and
  *       then the least used worker wins, as masa-oracle issue 507 requires. Missing a soft
  *       requirement is penalized like a longer run time. With the policy {@link
@@ -252,13 +252,7 @@ final class Matching {
     workers.removeIf(one -> isDelayedUntil(registry.throttle().nextAt(one.id()), now));
     workers.removeIf(one -> isDelayedUntil(registry.quarantine().allowedFrom(one, job, now), now));
     avoid(workers, one -> job.hasTried(one.id()), now);
-    // Quarantine needs a healthy worker to compare with, so that worker must get a job first.
-    avoid(
-        workers,
-        one ->
-            one.reliability().keepsFailing()
-                && !registry.quarantine().isInQuarantine(one, job, now),
-        now);
+    avoid(workers, one -> registry.quarantine().lacksBaseline(one, job, now), now);
     return workers;
   }
 

@@ -131,6 +131,24 @@ class IsolationTest {
     assertSucceeded(8);
   }
 
+  @Test
+  void typeRunsItsWholeBacklogOneJobAtATimeWhileMaxActiveIsReached() {
+    fixture =
+        new SchedulerFixture(
+            Settings.scheduler(SchedulerFixture.SELF, new JobQueueLimits(8, 10_000, 100, 10_000)));
+    fixture.worker(1, 8, Duration.ofDays(1)).only(type(1).type());
+    fixture.worker(2, 4, SECOND).only(ECHO);
+    IntStream.range(0, 8).forEach(_ -> fixture.submit(spec(type(1), "ada", NORMAL)));
+    fixture.run(SECOND);
+    fixture.failingClaims = 1;
+
+    IntStream.range(0, 10).forEach(_ -> fixture.submit(spec(PLAIN, "bob", NORMAL)));
+    fixture.run(SECOND.multipliedBy(5));
+    assertThat(fixture.succeeded()).isLessThan(5);
+    fixture.run(SECOND.multipliedBy(10));
+    assertThat(fixture.succeeded()).isEqualTo(10);
+  }
+
   // Priorities and turns
 
   @ParameterizedTest

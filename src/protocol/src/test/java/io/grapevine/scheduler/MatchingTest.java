@@ -192,6 +192,18 @@ class MatchingTest {
     assertThat(choose(1)).contains(2);
   }
 
+  /** The second worker fails too, so the first one gets no trial job that could clear it. */
+  @Test
+  void fasterWorkerStaysPreferredIfBadInputFailsOnBothWorkers() {
+    worker(1, 1, Duration.ofSeconds(1));
+    worker(2, 1, Duration.ofSeconds(9));
+    worker(3, 1, Duration.ofSeconds(99));
+    fail(2, 2);
+    registry.worker(peer(2)).succeeded(null, now);
+    fail(1, 3);
+    assertThat(choose(1)).contains(1);
+  }
+
   @Test
   void successEndsAQuarantine() {
     worker(1, 1, Duration.ofSeconds(1));
