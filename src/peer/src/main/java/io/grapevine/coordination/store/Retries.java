@@ -89,7 +89,8 @@ public record Retries(JobReader store, CoordinationService service) {
             .formatted(dead.status()));
     require(
         store.series().countRetries(job.id()) < MAX_RETRIES,
-        "The job has already been retried %s times. Submit it again.".formatted(MAX_RETRIES));
+        "The job has already been retried %s times. Submit it again, and delete this job."
+            .formatted(MAX_RETRIES));
     Content payload =
         store
             .payload(job.id())

@@ -17,7 +17,8 @@ import org.springframework.util.unit.DataSize;
  * @param policy how to choose among the workers that bid: soonest for the earliest expected result,
  *     or fair for the worker that has done the least work according to the ledger
  * @param lease how long a worker may be silent before its job fails over to another worker
- * @param maxActive maximum number of jobs that run concurrently; additional jobs are queued
+ * @param maxActive maximum number of jobs that run concurrently; additional jobs are queued, but
+ *     each work type may still run one
  * @param maxWaiting maximum number of unfinished jobs in the store, whether due or not; additional
  *     jobs get a 503
  * @param maxWaitingSize maximum total size of unfinished jobs' payloads and of files that cannot be
