@@ -124,10 +124,7 @@ final class Postgres {
           throw new IllegalArgumentException();
         }
         if (isIneffectiveTlsParameter(pair[0], value)) {
-          throw new StoreException(
-              "grapevine.storage.url has a TLS parameter that the JDBC driver does not support."
-                  + " Write sslmode=require, or sslmode=verify-full to check the server's"
-                  + " certificate.");
+          throw ineffectiveTls();
         }
         if (property != null) {
           source.setProperty(property, value);
@@ -140,7 +137,23 @@ final class Postgres {
               + " Percent-encode special characters, such as %, / and @, in a password or a"
               + " parameter.");
     }
+    // With sslmode=require, libpq checks the server against this file, but the driver does not.
+    if (source.getSslRootCert() != null && !verifiesServer(source)) {
+      throw ineffectiveTls();
+    }
     return source;
+  }
+
+  private static boolean verifiesServer(PGSimpleDataSource source) {
+    String mode = source.getSslMode();
+    return mode == null ? source.getSsl() : mode.matches("(?i)verify-.*");
+  }
+
+  private static StoreException ineffectiveTls() {
+    return new StoreException(
+        "grapevine.storage.url has a TLS parameter that would have no effect in the JDBC driver."
+            + " Write only sslmode=require, or sslmode=verify-full&sslrootcert=FILE to check the"
+            + " server's certificate against that file.");
   }
 
   /** Other drivers have their own spellings, which this one would ignore or fail on forever. */
@@ -148,7 +161,7 @@ final class Postgres {
     return switch (name) {
       case "ssl" -> !value.matches("(?i)|true|false");
       case "sslmode" -> !value.matches("(?i)disable|allow|prefer|require|verify-(ca|full)");
-      default -> name.startsWith("ssl") && PGProperty.forName(name) == null;
+      default -> name.matches("(?i)ssl.*") && PGProperty.forName(name) == null;
     };
   }
 

@@ -34,10 +34,28 @@ class PostgresUrlTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"ssl=require", "sslMode=verify-full", "sslmode=no-verify"})
+  @ValueSource(
+      strings = {"SslMode=VerifyFull", "ssl=require", "sslMode=verify-full", "sslmode=no-verify"})
   void tlsParameterThatWouldHaveNoEffectIsRefused(String parameter) {
     assertThatThrownBy(() -> Postgres.source(DatabaseConfig.of("postgres://db/jobs?" + parameter)))
         .hasMessageContaining("sslmode=verify-full");
+  }
+
+  /** With sslmode=require, libpq checks the server against that file, but the driver does not. */
+  @ParameterizedTest
+  @ValueSource(strings = {"", "&sslmode=prefer", "&sslmode=require"})
+  void rootCertificateThatWouldNotBeCheckedIsRefused(String mode) {
+    var config = DatabaseConfig.of("postgres://db/jobs?sslrootcert=ca.pem" + mode);
+
+    assertThatThrownBy(() -> Postgres.source(config)).hasMessageContaining("sslmode=verify-full");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"sslmode=verify-ca", "sslmode=verify-full", "ssl=true"})
+  void rootCertificateThatIsCheckedReachesTheDriver(String mode) {
+    var config = DatabaseConfig.of("postgres://db/jobs?sslrootcert=ca.pem&" + mode);
+
+    assertThat(Postgres.source(config).getSslRootCert()).isEqualTo("ca.pem");
   }
 
   @Test
