@@ -528,23 +528,28 @@ public final class PeerJobClient implements JobClient, SmartLifecycle {
   @Override
   public boolean delete(JobId id) {
     Job job = stored(id).orElse(null);
-    Optional<String> refusal =
-        job == null ? Optional.empty() : callStore(() -> prepareDeletion(List.of(job)).delete(job));
+    if (job == null) {
+      return false;
+    }
+    removeFromOutbox(List.of(job));
+    Optional<String> refusal = callStore(() -> deletions().delete(job));
     if (refusal.isPresent()) {
       throw new IllegalStateException(refusal.get());
     }
-    return job != null;
+    return true;
   }
 
   int deleteSelected(List<Job> jobs) {
-    return jobs.size() - callStore(() -> prepareDeletion(jobs).deleteSelected(jobs)).size();
+    removeFromOutbox(jobs);
+    return jobs.size() - callStore(() -> deletions().deleteSelected(jobs)).size();
   }
 
-  private Deletions prepareDeletion(List<Job> jobs) {
-    parts
-        .get()
-        .transactions()
-        .ifPresent(it -> it.beforeDeletion(jobs.stream().map(Job::id).toList()));
+  private void removeFromOutbox(List<Job> jobs) {
+    var ids = jobs.stream().map(Job::id).toList();
+    parts.get().transactions().ifPresent(it -> it.beforeDeletion(ids));
+  }
+
+  private Deletions deletions() {
     return new Deletions(service().store(), service());
   }
 

@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -34,7 +35,6 @@ import org.slf4j.event.Level;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
-import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.util.function.SingletonSupplier;
 
@@ -77,8 +77,8 @@ public final class TransactionalOutbox extends JobTransactions implements SmartL
   private final Supplier<Optional<String>> missingTable;
 
   /**
-   * Deletes rows in transactions of their own, since the application's connections may have
-   * auto-commit disabled, and a caller's transaction may roll back.
+   * Deletes rows in explicit transactions, since the application's connections may have auto-commit
+   * disabled.
    */
   private final TransactionTemplate transactions;
 
@@ -106,7 +106,6 @@ public final class TransactionalOutbox extends JobTransactions implements SmartL
     this.store = store;
     this.table = table;
     this.transactions = new TransactionTemplate(new DataSourceTransactionManager(dataSource));
-    transactions.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
     // Prepare the table as late as possible, since the application's migrations may create it.
     this.missingTable =
         SingletonSupplier.of(
@@ -199,8 +198,20 @@ public final class TransactionalOutbox extends JobTransactions implements SmartL
   @Override
   public void beforeDeletion(List<JobId> jobs) {
     if (missingTable.get().isEmpty()) {
-      // Read first, because there is rarely a row, and deleting may need a second connection.
-      pages(jobs).map(table::idsAmong).filter(rows -> !rows.isEmpty()).forEach(this::deleteRows);
+      // Read first, because there is rarely a row, and deleting needs a second connection.
+      pages(jobs).map(table::idsAmong).filter(rows -> !rows.isEmpty()).forEach(this::deleteApart);
+    }
+  }
+
+  /**
+   * Deletes rows on another thread, because the caller's transaction may roll back. {@code
+   * REQUIRES_NEW} would not suspend a JPA transaction, but commit it.
+   */
+  private void deleteApart(List<JobId> jobs) {
+    try {
+      CompletableFuture.runAsync(() -> deleteRows(jobs), Thread::startVirtualThread).join();
+    } catch (CompletionException failed) {
+      throw failed.getCause() instanceof RuntimeException cause ? cause : failed;
     }
   }
 
