@@ -56,7 +56,7 @@ record ModelRequest(String url, ObjectNode body, String model) {
           (URL_MEMBERS.contains(name) || name.endsWith("_url"))
               ? !value.path("url").stringValue(value.stringValue("")).startsWith("data:")
               : List.of("content", "output", "source").contains(name) && hasRemotePart(value);
-      if (isRemote) {
+      if (isRemote && !value.isNull()) {
         return true;
       }
     }

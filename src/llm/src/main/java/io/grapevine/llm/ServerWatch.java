@@ -11,7 +11,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Tracks the state of one model server. Probes run in the background and are triggered by calls to
- * {@link #state}, so there is no polling thread to stop and callers never block. Thread-safe.
+ * {@link #state}, so there is no polling thread to stop and callers never block. A failed probe
+ * does not abort running requests, because some servers answer probes only between requests.
+ * Thread-safe.
  */
 final class ServerWatch {
   /** Default interval between probes. */
@@ -82,7 +84,6 @@ final class ServerWatch {
       found = probe.probe(before);
       interval = found == null && !wasAvailable ? OTHER_INTERVAL : INTERVAL;
     } catch (IOException fault) {
-      // Running requests go on, because some servers answer a probe only between two requests.
       interval = wasAvailable ? STARTING_INTERVAL : INTERVAL;
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();

@@ -218,7 +218,7 @@ class InferenceHandlerTest {
       value = {
         "messages; {'type':'image_url','image_url':{'url':'http://10.0.0.1/'}}",
         "messages; {'type':'tool_result','content':[{'source':{'type':'url','url':'http://a/'}}]}",
-        "input; {'image':'http://10.0.0.1/'}",
+        "input; {'video':null,'image':'http://10.0.0.1/'}",
         "input; {'video':'file:///etc/passwd'}",
         "input; {'type':'input_image','image_url':'file:///etc/passwd'}"
       })

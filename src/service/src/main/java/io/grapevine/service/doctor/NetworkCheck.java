@@ -172,18 +172,18 @@ record NetworkCheck(
     }
     String name = peer.map(names::label).orElse("the bootstrap peer");
     String subject = peer.isPresent() ? "peer " + name : "bootstrap";
+    for (IOException failure : failures) {
+      if (failure instanceof DialException dial && WRONG_PEER_REASONS.contains(dial.reason())) {
+        String message =
+            "Something else answers at the address of %s: %s.".formatted(name, dial.getMessage());
+        return Optional.of(Finding.warning(subject, message, adviceOnNewAddress(peer)));
+      }
+    }
     List<Multiaddr> allowed = allowedToProbe(addresses);
     Diagnosis why =
         allowed.isEmpty() ? denied(name, failures.getFirst()) : Diagnosis.of(name, allowed);
     if (why.cause() == Cause.OPEN) {
-      String lead = "Something else answers at the address of " + name + ": ";
-      String advice = adviceOnNewAddress(peer);
-      return failures.stream()
-          .filter(
-              one ->
-                  one instanceof DialException dial && WRONG_PEER_REASONS.contains(dial.reason()))
-          .findFirst()
-          .map(one -> Finding.warning(subject, lead + one.getMessage() + ".", advice));
+      return Optional.empty();
     }
     List<Multiaddr> former = membership.formerAddresses();
     boolean hasMet =
@@ -215,7 +215,7 @@ record NetworkCheck(
     return Optional.of(new Finding(hasMet ? severity : Severity.ERROR, subject, message, advice));
   }
 
-  /** A probe opens its own socket, so the host cannot keep it out of a denied network. */
+  /** Leaves out denied addresses, because probes bypass the host's filter. */
   private List<Multiaddr> allowedToProbe(List<Multiaddr> addresses) {
     return addresses.stream()
         .filter(address -> address.isPlainTcp() && !host.mayBeDenied(address))

@@ -120,6 +120,10 @@ public final class BoundedHttpClient implements AutoCloseable {
     // Without this header, the server would wait for another request and then log a connection
     // reset (RFC 9112, section 9.6).
     request.setHeader("Connection", "close");
+    // Without this header, the server may compress the body (RFC 9110, section 12.5.3).
+    if (!request.containsHeader("Accept-Encoding")) {
+      request.setHeader("Accept-Encoding", "identity");
+    }
     FutureTask<T> exchange = new FutureTask<>(() -> send(url, addresses, request, reader));
     // Use a virtual thread, because a socket read on a platform thread cannot be interrupted.
     Thread.ofVirtual().name("grapevine-http").start(exchange);
@@ -172,7 +176,10 @@ public final class BoundedHttpClient implements AutoCloseable {
     }
   }
 
-  /** Java reports an unreachable network as a plain {@link SocketException}, like a reset. */
+  /**
+   * Converts a failure to connect into a {@link NoRouteToHostException}, so that the next address
+   * is tried. Java reports an unreachable network as a plain {@link SocketException}, like a reset.
+   */
   private ClassicHttpResponse open(HttpHost target, HttpUriRequestBase request) throws IOException {
     HttpClientContext context = HttpClientContext.create();
     try {

@@ -227,6 +227,7 @@ class EndpointCallTest {
     answers.add("200 OK\nContent-Encoding: gzip\n\nbytes");
 
     assertThatThrownBy(() -> run(TestContext.of("{}"))).hasMessageContaining("Content-Encoding");
+    assertThat(server.requests().getFirst()).contains("Accept-Encoding: identity");
   }
 
   @Test
