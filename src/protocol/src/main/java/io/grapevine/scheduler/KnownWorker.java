@@ -79,7 +79,7 @@ final class KnownWorker {
   /**
    * A run that takes this many times as long as earlier ones can no longer be predicted from them.
    */
-  private static final int OVERDUE_FACTOR = 3;
+  private static final int LATE_FACTOR = 3;
 
   private final PeerId id;
   private final Reliability reliability;
@@ -579,9 +579,9 @@ final class KnownWorker {
    * Whether most of the worker's current runs have taken much longer than expected, and than its
    * latest successful run. The expected time alone can be too low while few runs are known.
    */
-  boolean isOverdue(double usual, Instant now) {
+  boolean isRunningLate(double usual, Instant now) {
     double last = latest.isEmpty() ? 0 : latest.getLast().seconds(now);
-    return median(running.values(), now) > Math.max(usualSeconds(usual), last) * OVERDUE_FACTOR;
+    return median(running.values(), now) > Math.max(usualSeconds(usual), last) * LATE_FACTOR;
   }
 
   private static double median(Collection<Stopwatch> stopwatches, Instant now) {

@@ -320,15 +320,15 @@ final class Matching {
   }
 
   /**
-   * How many jobs faster workers can finish in the time that the chosen one needs for one. An
-   * overdue worker does not count, because its runs may last for any time.
+   * How many jobs faster workers can finish in the time that the chosen one needs for one. A worker
+   * that is running late does not count, because its runs may last for any time.
    */
   private static double jobsDoneSooner(
       Option chosen, List<Option> options, double usual, Instant now) {
     double jobs = 0;
     for (Option other : options) {
       double times = chosen.cost / other.cost;
-      if (times > EQUAL_FACTOR && !other.worker.isOverdue(usual, now)) {
+      if (times > EQUAL_FACTOR && !other.worker.isRunningLate(usual, now)) {
         jobs += other.worker.jobsWithin(times * other.seconds, other.seconds, now);
       }
     }

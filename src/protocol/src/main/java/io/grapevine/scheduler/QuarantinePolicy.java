@@ -15,7 +15,8 @@ import java.util.stream.Stream;
  *   <li>A worker that keeps failing a work type that another worker runs successfully is in
  *       <em>quarantine</em>. Until it succeeds, it gets only occasional trial jobs, and never a
  *       job's last attempt. Once the other worker has been inactive for ten minutes, the quarantine
- *       is lifted, and jobs may fail on the remaining worker.
+ *       is lifted, and jobs may fail on the remaining worker. While no healthy worker has run the
+ *       type recently, any other free worker is preferred to a failing one.
  *   <li>If only one worker has failed a job, the last attempt waits for another worker that is busy
  *       or was available within the last minute.
  * </ol>

@@ -89,7 +89,7 @@ public record Retries(JobReader store, CoordinationService service) {
             .formatted(dead.status()));
     require(
         store.series().countRetries(job.id()) < MAX_RETRIES,
-        "The job has already been retried %s times. Submit it again, and delete this job."
+        "The job has already been retried %s times. Submit it as a new job, and delete the old one."
             .formatted(MAX_RETRIES));
     Content payload =
         store

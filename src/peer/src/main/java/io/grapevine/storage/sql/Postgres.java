@@ -152,8 +152,8 @@ final class Postgres {
   private static StoreException ineffectiveTls() {
     return new StoreException(
         "grapevine.storage.url has a TLS parameter that would have no effect in the JDBC driver."
-            + " Write only sslmode=require, or sslmode=verify-full&sslrootcert=FILE to check the"
-            + " server's certificate against that file.");
+            + " To verify the server, use sslmode=verify-full&sslrootcert=FILE. To encrypt without"
+            + " verification, use sslmode=require alone.");
   }
 
   /** Other drivers have their own spellings, which this one would ignore or fail on forever. */
