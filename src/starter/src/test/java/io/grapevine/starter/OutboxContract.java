@@ -24,7 +24,7 @@ import io.grapevine.storage.jobs.SqlJobStore;
 import io.grapevine.work.WorkResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.sql.Connection;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
@@ -39,9 +39,7 @@ import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.jdbc.core.simple.JdbcClient;
-import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.test.util.ReflectionTestUtils;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** What only the outbox does, on every database. */
 abstract class OutboxContract extends TransactionsContract {
@@ -144,48 +142,19 @@ abstract class OutboxContract extends TransactionsContract {
     assertThat(context.getBean(Letters.class).written).containsOnlyOnce("twice");
   }
 
-  /** Returns a finished job whose row the instance that relayed it has not deleted yet. */
-  private JobId finishedJobWithRow(String name) throws Exception {
-    Peer peer = context.getBean(Peer.class);
-    JobSpec job = jobForLetter(name);
-    JobId id = ClientViews.id(job.id());
-    peer.store().relay(peer.coordination().admission().entry(job), null).join();
-    assertThat(letter(id)).isEqualTo("Dear " + name);
+  /** The other instance may have relayed the job already, and its client may have deleted it. */
+  @Test
+  void rowOfALongTransactionIsLeftToItsInstanceAfterTheCommit() throws Exception {
+    JobSpec job = jobForLetter("slow");
+    Duration grace = Duration.ofSeconds(2);
+    await().until(() -> System.currentTimeMillis() - job.id().epochMillis() > grace.toMillis());
+    long commit = System.nanoTime();
+
     leaveRow(ownTable(), job);
-    return id;
-  }
+    await().atMost(PATIENCE).until(() -> jobs.find(ClientViews.id(job.id())).isPresent());
 
-  /** JPA binds its connection like this, so other transaction managers see no transaction. */
-  @Test
-  void deletionDoesNotCommitTheTransactionOfItsCaller() throws Exception {
-    DataSource source = context.getBean(DataSource.class);
-    JdbcClient sql = JdbcClient.create(source);
-    transaction.executeWithoutResult(_ -> sql.sql("CREATE TABLE drafts (id INT)").update());
-    JobId id = finishedJobWithRow("draft");
-
-    try (Connection connection = source.getConnection()) {
-      connection.setAutoCommit(false);
-      TransactionSynchronizationManager.bindResource(source, new ConnectionHolder(connection));
-      try {
-        sql.sql("INSERT INTO drafts VALUES (1)").update();
-        jobs.delete(id);
-      } finally {
-        TransactionSynchronizationManager.unbindResource(source);
-        connection.rollback();
-      }
-    }
-
-    assertThat(sql.sql("SELECT id FROM drafts").query().listOfRows()).isEmpty();
-  }
-
-  @Test
-  void jobThatIsDeletedBeforeItsRowIsNotRelayedAgain() throws Exception {
-    JobId id = finishedJobWithRow("tidy");
-
-    jobs.delete(id);
+    assertThat(Duration.ofNanos(System.nanoTime() - commit)).isGreaterThanOrEqualTo(grace);
     awaitArrivals();
-
-    assertThat(jobs.find(id)).isEmpty();
   }
 
   @Test

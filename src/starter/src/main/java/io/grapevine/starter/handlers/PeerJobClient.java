@@ -528,25 +528,16 @@ public final class PeerJobClient implements JobClient, SmartLifecycle {
   @Override
   public boolean delete(JobId id) {
     Job job = stored(id).orElse(null);
-    if (job == null) {
-      return false;
-    }
-    removeFromOutbox(List.of(job));
-    Optional<String> refusal = callStore(() -> deletions().delete(job));
+    Optional<String> refusal =
+        job == null ? Optional.empty() : callStore(() -> deletions().delete(job));
     if (refusal.isPresent()) {
       throw new IllegalStateException(refusal.get());
     }
-    return true;
+    return job != null;
   }
 
   int deleteSelected(List<Job> jobs) {
-    removeFromOutbox(jobs);
     return jobs.size() - callStore(() -> deletions().deleteSelected(jobs)).size();
-  }
-
-  private void removeFromOutbox(List<Job> jobs) {
-    var ids = jobs.stream().map(Job::id).toList();
-    parts.get().transactions().ifPresent(it -> it.beforeDeletion(ids));
   }
 
   private Deletions deletions() {

@@ -183,9 +183,6 @@ public abstract sealed class JobTransactions permits DirectInsertion, Transactio
   /** Waits like {@link #awaitArrival} for all jobs that have been committed so far. */
   public void awaitArrivals() {}
 
-  /** Ensures that these stored jobs are not relayed again once they have been deleted. */
-  public void beforeDeletion(List<JobId> jobs) {}
-
   /** Whether the calling thread has submitted this job in a transaction that is still open. */
   public boolean awaitsCommitOfCaller(JobId job) {
     return Thread.currentThread().equals(open.get(job));

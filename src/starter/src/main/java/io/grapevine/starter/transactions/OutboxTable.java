@@ -168,7 +168,7 @@ public final class OutboxTable {
             "SELECT id FROM " + NAME + " WHERE store_id = :store AND id > :after ORDER BY id")
         .param("store", storeId)
         .param("after", last == null ? "0" : last.toString())
-        .query(OutboxTable::id)
+        .query((row, _) -> new JobId(UUID.fromString(row.getString("id"))))
         .list();
   }
 
@@ -204,18 +204,6 @@ public final class OutboxTable {
       LOG.warn("Job {} stays in the outbox, because its row cannot be read", row.getString("id"));
       return Optional.empty();
     }
-  }
-
-  /** Returns those of the given jobs (at most {@link #PAGE}) that have a row. */
-  List<JobId> idsAmong(List<JobId> jobs) {
-    return sql.sql("SELECT id FROM " + NAME + " WHERE id IN (:ids)")
-        .param("ids", jobs.stream().map(JobId::toString).toList())
-        .query(OutboxTable::id)
-        .list();
-  }
-
-  private static JobId id(ResultSet row, int number) throws SQLException {
-    return new JobId(UUID.fromString(row.getString("id")));
   }
 
   /**

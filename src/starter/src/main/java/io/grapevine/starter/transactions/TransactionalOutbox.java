@@ -16,12 +16,12 @@ import io.grapevine.storage.jobs.SqlJobStore;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -53,16 +53,16 @@ import org.springframework.util.function.SingletonSupplier;
  *
  * <p>A row may be relayed twice, by two instances or after a crash. This still creates only one
  * job, because the id is the store's primary key, and a job starts only after it is claimed from
- * the store. A job without an idempotency key would run again if it were deleted from the store
- * before its row, so the client calls {@link #beforeDeletion}.
+ * the store. A job can run again only if it has no idempotency key, its instance fails to delete
+ * the row, and the finished job is deleted before another sweep sees it in the store.
  */
 public final class TransactionalOutbox extends JobTransactions implements SmartLifecycle {
   private static final Logger LOG = LoggerFactory.getLogger(TransactionalOutbox.class);
   private static final Duration SWEEP_INTERVAL = Duration.ofSeconds(1);
 
   /**
-   * Minimum age at which a sweep relays a job. Younger jobs are left to the instance that submitted
-   * them.
+   * How long sweeps must have seen a row before they relay it. Until then it is left to the
+   * instance that submitted it, whose job may already have run and been deleted.
    */
   private static final Duration MIN_SWEEP_AGE = Duration.ofSeconds(2);
 
@@ -77,8 +77,8 @@ public final class TransactionalOutbox extends JobTransactions implements SmartL
   private final Supplier<Optional<String>> missingTable;
 
   /**
-   * Deletes rows in explicit transactions, since the application's connections may have auto-commit
-   * disabled.
+   * Runs the sweep in explicit transactions, since the application's connections may have
+   * auto-commit disabled.
    */
   private final TransactionTemplate transactions;
 
@@ -95,6 +95,9 @@ public final class TransactionalOutbox extends JobTransactions implements SmartL
 
   /** Accessed only by the sweeper's thread. */
   private boolean hasSweepFailed;
+
+  /** When a sweep first saw each row, as {@link System#nanoTime}. Only the sweeper accesses it. */
+  private Map<JobId, Long> firstSeen = Map.of();
 
   public TransactionalOutbox(
       DataSource dataSource,
@@ -195,30 +198,6 @@ public final class TransactionalOutbox extends JobTransactions implements SmartL
     awaitBriefly(CompletableFuture.allOf(relaying.values().toArray(CompletableFuture<?>[]::new)));
   }
 
-  @Override
-  public void beforeDeletion(List<JobId> jobs) {
-    if (missingTable.get().isEmpty()) {
-      // Read first, because there is rarely a row, and deleting needs a second connection.
-      pages(jobs).map(table::idsAmong).filter(rows -> !rows.isEmpty()).forEach(this::deleteApart);
-    }
-  }
-
-  /**
-   * Deletes rows on another thread, because the caller's transaction may roll back. {@code
-   * REQUIRES_NEW} would not suspend a JPA transaction, but commit it.
-   */
-  private void deleteApart(List<JobId> jobs) {
-    try {
-      CompletableFuture.runAsync(() -> deleteRows(jobs), Thread::startVirtualThread).join();
-    } catch (CompletionException failed) {
-      throw failed.getCause() instanceof RuntimeException cause ? cause : failed;
-    }
-  }
-
-  private void deleteRows(List<JobId> jobs) {
-    transactions.executeWithoutResult(_ -> table.delete(jobs));
-  }
-
   private static void awaitBriefly(CompletableFuture<Void> arrival) {
     arrival.copy().completeOnTimeout(null, ARRIVAL_TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
   }
@@ -307,23 +286,21 @@ public final class TransactionalOutbox extends JobTransactions implements SmartL
 
   private void deleteRelayed() {
     for (List<JobId> page : pages(relayed).toList()) {
-      deleteRows(page);
+      transactions.executeWithoutResult(_ -> table.delete(page));
       page.forEach(relayed::remove);
     }
   }
 
   private void relayLeftBehind() {
-    // If the clock was set back, an id's timestamp can be in the future, hence the absolute
-    // difference below.
-    long now = peer.now().toEpochMilli();
+    long now = System.nanoTime();
+    Map<JobId, Long> seen = new HashMap<>();
     List<JobId> page = table.idsAfter(null);
     while (isRunning && !page.isEmpty()) {
+      page.forEach(job -> seen.put(job, firstSeen.getOrDefault(job, now)));
       List<JobId> left =
           page.stream()
-              .filter(
-                  job ->
-                      Math.abs(now - job.epochMillis()) >= MIN_SWEEP_AGE.toMillis()
-                          && !super.isPending(job))
+              .filter(job -> now - seen.getOrDefault(job, now) >= MIN_SWEEP_AGE.toNanos())
+              .filter(job -> !super.isPending(job))
               .filter(job -> !relaying.containsKey(job) && !relayed.contains(job))
               .toList();
       left.stream().filter(this::isStored).forEach(relayed::add);
@@ -334,6 +311,7 @@ public final class TransactionalOutbox extends JobTransactions implements SmartL
       }
       page = table.idsAfter(page.getLast());
     }
+    firstSeen = seen;
   }
 
   @Override
