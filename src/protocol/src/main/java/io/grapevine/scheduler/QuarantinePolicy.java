@@ -56,15 +56,19 @@ record QuarantinePolicy(WorkerRegistry registry) {
   }
 
   /**
-   * Whether the worker keeps failing, but no healthy worker has run such jobs recently. Another
-   * worker should then get the job, because only its result can show whether this one is broken.
+   * Whether the worker keeps failing, but no healthy worker has run such jobs recently or since its
+   * last job. Another worker should then get the job, because only its result can show whether this
+   * one is broken.
    */
   boolean lacksBaseline(KnownWorker worker, WaitingJob job, Instant now) {
     return worker.reliability().keepsFailing()
         && !isInQuarantine(worker, job, now)
         && registry.workers().stream()
             .filter(it -> it.reliability().hasSucceeded() && !it.reliability().keepsFailing())
-            .noneMatch(it -> hasWorkedRecently(it, now) && job.suits(it));
+            .filter(job::suits)
+            .noneMatch(
+                it ->
+                    hasWorkedRecently(it, now) || it.productiveAt().isAfter(worker.productiveAt()));
   }
 
   /** The workers that were in quarantine when they were last available. */

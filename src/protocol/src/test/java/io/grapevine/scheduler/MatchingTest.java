@@ -204,6 +204,22 @@ class MatchingTest {
     assertThat(choose(1)).contains(1);
   }
 
+  /** The quarantine has ended before each job, so it gives the first worker no trial. */
+  @Test
+  void failingWorkerGetsAnotherChanceIfJobsAreAnHourApart() {
+    worker(1, 1, Duration.ofSeconds(1));
+    worker(2, 1, Duration.ofSeconds(9));
+    registry.worker(peer(1)).occupied(now);
+    fail(1, 3);
+    now = now.plusSeconds(9);
+    registry.worker(peer(2)).succeeded(null, now);
+
+    now = now.plus(Duration.ofHours(1));
+    worker(1, 1, Duration.ofSeconds(1));
+    worker(2, 1, Duration.ofSeconds(9));
+    assertThat(choose(1)).contains(1);
+  }
+
   @Test
   void successEndsAQuarantine() {
     worker(1, 1, Duration.ofSeconds(1));
