@@ -80,9 +80,9 @@ def test_worker_follows_a_branch_and_drains_before_each_change(tmp_path, cleanup
     (project / "tasks.py").write_text(TASKS)
     sh(re.search(r"(?s)```sh\n(uv init.*?)source ", (ROOT / "docs/guides/install.md").read_text())[1])
     library.mkdir()
-    commit("git init -qb main; echo one >edition", library)
+    commit("git init -qb main; echo one >edition; touch __init__.py", library)
     sh(f"git init -qb main; git config core.compression 0; git submodule -q add '{library}'")
-    first = commit("echo one >edition")
+    first = commit(f"echo one >edition; git submodule -q add '{library}' colorama")
     sh(f"git clone -q --recurse-submodules project checkout; cp '{ROOT}/docs/examples/follow-branch/follow' .", tmp_path)
     until("the server answers", lambda: api("workers"))
     invitation = sh(f"'{JAVA}' -jar '{JAR}' invite read", server.folder)
@@ -108,7 +108,7 @@ def test_worker_follows_a_branch_and_drains_before_each_change(tmp_path, cleanup
     assert "follow: Draining" not in log.read_text()
 
     # The running job still sees its own files, and a stale lock file starts no worker.
-    stale = commit("git branch -m main; echo two >edition; uv add --frozen colorama")
+    stale = commit("git branch -m main; echo two >edition; git rm -q colorama; uv add --frozen colorama")
     logged(f"Draining {first}")
     assert finish_job(job) == {"edition": "one", "library": "one"}
     logged(f"Could not install {stale}", times=2)
@@ -120,6 +120,7 @@ def test_worker_follows_a_branch_and_drains_before_each_change(tmp_path, cleanup
     commit("echo two >edition", library)
     mended = commit("sed -i s/missing/colorama/ tasks.py; git -C library pull -q")
     job = begin_job(mended)
+    assert not (checkout / "colorama").exists(), "the removed submodule hides the installed library"
 
     # Even a second SIGTERM lets the job finish.
     follow.terminate()
