@@ -142,8 +142,10 @@ final class EndpointHealth {
         return;
       } catch (SocketTimeoutException silent) {
         latest = new ConnectException("no answer");
-      } catch (IOException next) {
-        latest = next;
+      } catch (ConnectException refused) {
+        latest = refused;
+      } catch (IOException unreachable) {
+        latest = new NoRouteToHostException(unreachable.getMessage());
       }
     }
     throw latest;

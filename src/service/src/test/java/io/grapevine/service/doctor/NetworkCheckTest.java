@@ -17,6 +17,7 @@ import io.grapevine.network.membership.JoinClient;
 import io.grapevine.network.membership.Membership;
 import io.grapevine.network.membership.MembershipFile;
 import io.grapevine.testing.NoArchive;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Path;
@@ -208,7 +209,9 @@ class NetworkCheckTest {
   void addressInADeniedNetworkIsNotProbed(String address) throws Exception {
     Machine nas = new Machine("nas", Version.AGENT, NetworkRange.of("127.0.0.0/8"));
     try (ServerSocketChannel denied = ServerSocketChannel.open()) {
-      denied.bind(new InetSocketAddress("127.0.0.1", 0)).configureBlocking(false);
+      denied
+          .bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+          .configureBlocking(false);
       nas.bootstrap = List.of(Multiaddr.parse(address + "/tcp/" + denied.socket().getLocalPort()));
 
       nas.finds(".*is in a denied network.*denied-networks.*");
