@@ -83,7 +83,10 @@ def test_worker_follows_a_branch_and_drains_before_each_change(tmp_path, cleanup
     commit("git init -qb main; echo one >edition; touch __init__.py", library)
     sh(f"git init -qb main; git config core.compression 0; git submodule -q add '{library}'")
     first = commit(f"echo one >edition; git submodule -q add '{library}' colorama")
-    sh(f"git clone -q --recurse-submodules project checkout; cp '{ROOT}/docs/examples/follow-branch/follow' .", tmp_path)
+    sh(
+        f"git clone -q --recurse-submodules project checkout; cp '{ROOT}/docs/examples/follow-branch/follow' .",
+        tmp_path,
+    )
     until("the server answers", lambda: api("workers"))
     invitation = sh(f"'{JAVA}' -jar '{JAR}' invite read", server.folder)
     loopback = {"network.listen": free_address(), "network.mdns": "false"}

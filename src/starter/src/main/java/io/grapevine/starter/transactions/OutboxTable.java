@@ -28,6 +28,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.core.namedparam.MapSqlParameterSource;
+import org.springframework.jdbc.core.namedparam.NamedParameterJdbcTemplate;
+import org.springframework.jdbc.core.namedparam.SqlParameterSource;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.json.JsonMapper;
@@ -55,7 +58,7 @@ public final class OutboxTable {
       Set.of("H2", "HSQL Database Engine", "Apache Derby", "SQLite");
 
   private final DataSource dataSource;
-  private final JdbcTemplate template;
+  private final NamedParameterJdbcTemplate batches;
   private final JdbcClient sql;
   private final String storeId;
 
@@ -68,9 +71,10 @@ public final class OutboxTable {
 
   /** Ignores rows for other stores than the one with the given id. */
   public OutboxTable(DataSource dataSource, String storeId) {
-    template = new JdbcTemplate(dataSource);
+    JdbcTemplate template = new JdbcTemplate(dataSource);
     template.setMaxRows(PAGE);
     this.dataSource = dataSource;
+    this.batches = new NamedParameterJdbcTemplate(template);
     this.sql = JdbcClient.create(template);
     this.storeId = storeId;
   }
@@ -211,8 +215,12 @@ public final class OutboxTable {
    * IN}, MariaDB would wait for every open transaction that has inserted a row.
    */
   void delete(List<JobId> jobs) {
-    template.batchUpdate(
-        "DELETE FROM " + NAME + " WHERE id = ?",
-        jobs.stream().map(JobId::toString).sorted().map(id -> new Object[] {id}).toList());
+    batches.batchUpdate(
+        "DELETE FROM " + NAME + " WHERE id = :id",
+        jobs.stream()
+            .map(JobId::toString)
+            .sorted()
+            .map(id -> new MapSqlParameterSource("id", id))
+            .toArray(SqlParameterSource[]::new));
   }
 }
