@@ -26,7 +26,8 @@ import java.util.function.ToDoubleFunction;
  * <ol>
  *   <li>A worker is eligible if it accepts the job, and is held back neither by the {@link
  *       QuarantinePolicy} nor by the {@link Throttle}. A worker that has already tried this job is
- *       a last resort, and so is a failing one that cannot be compared with another yet.
+ *       a last resort. So is one that keeps failing, until a healthy worker has run such a job and
+ *       shown whether the worker or the jobs are at fault.
  *   <li>The slot with the soonest expected result wins. Estimates within 25 % count as equal, and
  *       then the least used worker wins, as masa-oracle issue 507 requires. Missing a soft
  *       requirement is penalized like a longer run time. With the policy {@link

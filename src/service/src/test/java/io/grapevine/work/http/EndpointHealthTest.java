@@ -1,6 +1,7 @@
 package io.grapevine.work.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.net.ConnectException;
@@ -50,6 +51,19 @@ class EndpointHealthTest {
   void endpointIsDownUntilItWasReached() {
     assertThat(health.obstacle()).contains("the endpoint of summarise has not been reached yet");
     assertThat(settled()).isEmpty();
+  }
+
+  /** TCP has no route to a multicast address, so no packet is sent. */
+  @Test
+  void endpointWithoutARouteIsReportedAsUnreachable() {
+    health =
+        new EndpointHealth(HttpForwardHandlerTest.endpoint("http://224.0.0.1:9000/", Map.of()));
+
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(health.obstacle())
+                    .contains("the endpoint of summarise cannot be reached from this worker"));
   }
 
   @Test

@@ -53,8 +53,9 @@ import org.springframework.util.function.SingletonSupplier;
  *
  * <p>A row may be relayed twice, by two instances or after a crash. This still creates only one
  * job, because the id is the store's primary key, and a job starts only after it is claimed from
- * the store. A job can run again only if it has no idempotency key, its instance fails to delete
- * the row, and the finished job is deleted before another sweep sees it in the store.
+ * the store. A job can run again only if it has no idempotency key, its instance crashes or takes
+ * more than 2 s to delete the row, and the finished job is deleted before another sweep sees it in
+ * the store.
  */
 public final class TransactionalOutbox extends JobTransactions implements SmartLifecycle {
   private static final Logger LOG = LoggerFactory.getLogger(TransactionalOutbox.class);
