@@ -43,7 +43,7 @@ import java.util.function.Function;
  */
 public final class SqlBackend implements AutoCloseable {
   final JobTables tables;
-  final JobCache cache = new JobCache();
+  final JobCache cache;
   final Maintenance maintenance;
   final QueueParts queue;
   final SqlJobTrees trees;
@@ -56,6 +56,7 @@ public final class SqlBackend implements AutoCloseable {
     Database database = tables.database();
     InstantSource clock = tables.clock();
     this.tables = tables;
+    this.cache = new JobCache(database.notifications());
     this.callbacks = new SqlCallbackStore(tables);
     // When another requester shuts down, check for callbacks to take over from it.
     database.notifications().subscribe(Lease.HINT, callbacks::added);

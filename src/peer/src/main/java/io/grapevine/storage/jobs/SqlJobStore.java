@@ -50,7 +50,6 @@ import io.grapevine.storage.rows.UnfinishedJob;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.GroupWriter;
 import io.grapevine.storage.sql.KeyTakenException;
-import io.grapevine.storage.sql.Notifications;
 import io.grapevine.storage.sql.Sql;
 import io.grapevine.storage.sql.StoreFailures;
 import io.grapevine.storage.sql.Write;
@@ -99,10 +98,8 @@ public final class SqlJobStore implements JobStore {
 
   private static final Duration BUSY_DELAY = Duration.ofMillis(20);
 
-  /** Prefixes of notifications to the other requesters. Each is followed by a job id. */
+  /** The prefix of a notification to the other requesters, which is followed by a job id. */
   private static final String DUE_HINT = "due:";
-
-  private static final String DELETED_HINT = "deleted:";
 
   /**
    * The idempotency keys that are being written. A second request with the same key waits here,
@@ -351,10 +348,7 @@ public final class SqlJobStore implements JobStore {
         };
     JobDeletions.Deletion step = database.call(deletion);
     maintenance.counts().deadJobsChanged();
-    for (JobId id : step.deleted()) {
-      cache.remove(id);
-      database.notifications().publish(DELETED_HINT + id);
-    }
+    step.deleted().forEach(cache::remove);
     signals.wake();
     return step;
   }
@@ -624,15 +618,11 @@ public final class SqlJobStore implements JobStore {
     }
   }
 
-  private void onHint(String hint, Ownership ownership) {
+  private static void onHint(String hint, Ownership ownership) {
     if (hint.startsWith(DUE_HINT)) {
       JobId.parse(hint.substring(DUE_HINT.length()))
           .map(SchedulerEvent.RunRequested::new)
           .ifPresent(ownership::report);
-    } else if (hint.startsWith(DELETED_HINT)) {
-      JobId.parse(hint.substring(DELETED_HINT.length())).ifPresent(cache::remove);
-    } else if (hint.equals(Notifications.GAP)) {
-      cache.clear();
     }
   }
 
