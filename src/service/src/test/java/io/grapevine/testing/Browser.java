@@ -108,14 +108,14 @@ public final class Browser implements AutoCloseable {
             .addArguments("--headless=new", "--no-sandbox", "--disable-dev-shm-usage")
             .addArguments(THRIFT)
             .addArguments(arguments);
-    ChromeDriver started = new ChromeDriver(service, options);
-    // Chromium would save downloads in the working directory.
-    started.executeCdpCommand("Browser.setDownloadBehavior", Map.of("behavior", "deny"));
-    return started;
+    // The default is the working directory. Denying downloads lasts only until a new tab opens.
+    options.setExperimentalOption(
+        "prefs",
+        Map.of("download.default_directory", new File("target/downloads").getAbsolutePath()));
+    return new ChromeDriver(service, options);
   }
 
   private static Optional<File> program(String... names) {
-
     return Arrays.stream(names)
         .flatMap(name -> Programs.onPath(name).stream())
         .map(Path::toFile)
