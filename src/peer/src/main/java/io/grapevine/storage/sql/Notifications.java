@@ -29,8 +29,8 @@ import org.slf4j.LoggerFactory;
  * Exchanges hints between the processes that share a PostgreSQL database, using {@code LISTEN} and
  * {@code NOTIFY}. It does nothing on SQLite, which only one process uses.
  *
- * <p>A hint is a single word that identifies what to reread, such as the id of a changed job. The
- * tables remain the source of truth, so losing a hint is harmless. Hints are batched for a few
+ * <p>A hint is a single word that identifies what to reread or forget, such as the id of a job. If
+ * a process dies before it sends a hint, the others are never told. Hints are batched for a few
  * milliseconds and sent after the commit that they refer to, because PostgreSQL serializes all
  * transactions that notify. A process does not receive its own hints. Thread-safe.
  */
