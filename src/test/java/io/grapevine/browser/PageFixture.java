@@ -261,12 +261,12 @@ public abstract class PageFixture {
                 "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
                 "--grapevine.network.mdns=false",
                 "--grapevine.storage.url=memory",
+                "--grapevine.access.key-file=" + data.resolve(name, "access.key"),
                 "--grapevine.identity.key-file=" + join(name)));
     arguments.addAll(List.of(more));
     if (name.equals("garage-pc")) {
       arguments.add("--grapevine.access.keys.me.key=" + KEY);
       arguments.add("--grapevine.access.keys.me.right=submit");
-      arguments.add("--grapevine.access.key-file=" + data.resolve(name, "access.key"));
     } else {
       arguments.add("--grapevine.access.open=true");
     }
