@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Hashes and writes one blob. Data is buffered on the heap, and spills to a temporary {@link
- * BlobFile} once it is large. A write throws {@link DiskFullException} if there is not enough disk
- * space. Closing has no effect; call {@link #finish} or {@link #discard} instead. Not thread-safe.
+ * BlobFile} once it is large. A write throws {@link DiskFullException} if the disk is full or
+ * failing. Closing has no effect; call {@link #finish} or {@link #discard} instead. Not
+ * thread-safe.
  */
 public final class BlobWriter extends OutputStream {
   private static final int SMALL_BODY = 1 << 10;
@@ -98,7 +99,7 @@ public final class BlobWriter extends OutputStream {
       }
       return draft;
     } catch (IOException unwritable) {
-      throw new DiskFullException(size, unwritable);
+      throw new DiskFullException(unwritable);
     }
   }
 
@@ -113,7 +114,14 @@ public final class BlobWriter extends OutputStream {
   }
 
   private void install(FileFolder.Scope owner, Digest digest, byte[] trailer) throws IOException {
-    owner.install(append(trailer, trailer.length, owner.needsSync(digest)), digest);
+    Path complete = append(trailer, trailer.length, owner.needsSync(digest));
+    try {
+      owner.install(complete, digest);
+    } catch (DiskFullException full) {
+      throw full;
+    } catch (IOException unwritable) {
+      throw new DiskFullException(unwritable);
+    }
   }
 
   /** Returns the blob, which is on the heap unless it is large. */

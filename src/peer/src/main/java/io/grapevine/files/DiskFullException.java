@@ -11,4 +11,9 @@ public final class DiskFullException extends IOException {
             .formatted(size),
         cause);
   }
+
+  /** For a file operation that has failed. Java does not tell a full disk from other I/O errors. */
+  DiskFullException(IOException cause) {
+    super("This peer cannot write to its disk, which is full or failing.", cause);
+  }
 }

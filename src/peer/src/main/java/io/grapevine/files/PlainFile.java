@@ -152,7 +152,7 @@ final class PlainFile implements Bytes.Source {
   @Override
   public byte[] read(long position) throws IOException {
     int offset = (int) (position % BlobFile.PIECE);
-    if (Files.size(path) != size) {
+    if (Files.notExists(path) || Files.size(path) != size) {
       throw new FileChangedException(path);
     }
     try (InputStream in = Files.newInputStream(path)) {

@@ -63,6 +63,14 @@ class FileFolderTest {
   }
 
   @Test
+  void blobThatCannotBeRenamedFailsLikeOneThatCannotBeWritten() throws IOException {
+    Files.createDirectories(path(LARGE).resolve("obstacle"));
+
+    assertThatThrownBy(() -> write(request(), LARGE)).isInstanceOf(DiskFullException.class);
+    assertThat(root.resolve("tmp")).isEmptyDirectory();
+  }
+
+  @Test
   void blobIsDeletedWithItsLastPin() throws IOException {
     try (var second = request()) {
       try (var first = request()) {
@@ -212,6 +220,15 @@ class FileFolderTest {
     assertThatIOException()
         .isThrownBy(() -> request().add(value))
         .withMessageContaining(file + " changed while");
+  }
+
+  @Test
+  void foreignFileThatWasDeletedIsNotTakenForAFaultOfTheDisk() throws IOException {
+    Path file = Files.write(root.resolve("input"), LARGE.bytes().array());
+    Content value = files(ForeignFile.read(file));
+    Files.delete(file);
+
+    assertThatThrownBy(() -> request().add(value)).isInstanceOf(FileChangedException.class);
   }
 
   /** The files of procfs have more bytes than their size says, like a file that is growing. */

@@ -114,9 +114,14 @@ public final class SqlJobFiles implements JobFiles {
     if (cause instanceof FileChangedException) {
       return new IllegalArgumentException(cause.getMessage(), cause);
     }
-    StoreFault outage = outage().isPresent() ? StoreFault.BUCKET : StoreFault.UNAVAILABLE;
+    StoreFault fault =
+        switch (blobs.place()) {
+          case FOLDER -> StoreFault.FAILING;
+          case DATABASE, BUCKET ->
+              outage().isPresent() ? StoreFault.BUCKET : StoreFault.UNAVAILABLE;
+        };
     return new StoreAccessException(
-        cause instanceof DiskFullException ? StoreFault.FULL : outage,
+        cause instanceof DiskFullException ? StoreFault.FULL : fault,
         "a file cannot be stored: " + cause.getMessage(),
         cause);
   }

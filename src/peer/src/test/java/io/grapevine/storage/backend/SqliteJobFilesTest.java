@@ -3,7 +3,10 @@ package io.grapevine.storage.backend;
 import static io.grapevine.storage.backend.JobStores.storageOf;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.grapevine.coordination.StoreAccessException;
+import io.grapevine.coordination.StoreFault;
 import io.grapevine.coordination.tree.Child;
 import io.grapevine.files.DiskGauge;
 import io.grapevine.files.DiskSpace;
@@ -19,6 +22,7 @@ import io.grapevine.storage.JobStoreConfig;
 import io.grapevine.storage.maintenance.FileRetention;
 import io.grapevine.storage.parents.ParentWatch;
 import io.grapevine.storage.sql.Columns;
+import io.grapevine.testing.JobSamples;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,6 +59,16 @@ class SqliteJobFilesTest extends JobFilesContract {
     byte[] bytes = Files.readAllBytes(pathOf(blob));
     bytes[SIZE - 1]++;
     Files.write(pathOf(blob), bytes);
+  }
+
+  @Test
+  void fileThatCannotBeStoredIsReportedAsAFaultOfTheDisk() {
+    Blob.Source unreadable = database.folder().open(DiskSpace::forFiles);
+    Content payload = file("a").withBlobsIn(unreadable);
+
+    assertThatThrownBy(() -> store.keep(JobSamples.job(1), payload))
+        .isInstanceOfSatisfying(
+            StoreAccessException.class, it -> assertThat(it.fault()).isEqualTo(StoreFault.FAILING));
   }
 
   @Test
