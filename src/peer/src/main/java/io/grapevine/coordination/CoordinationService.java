@@ -40,7 +40,7 @@ public interface CoordinationService {
    */
   Optional<Submission> upload(String client, Blob file);
 
-  /** Records in the metrics that an upload was rejected for lack of disk space. */
+  /** Records in the metrics that an upload was rejected because the disk is full or failing. */
   default void recordUploadRejectedForDiskSpace() {}
 
   /** Returns a refusal if a payload of the given size exceeds this peer's limits, or else empty. */

@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Hashes and writes one blob. Data is buffered on the heap, and spills to a temporary {@link
- * BlobFile} once it is large. A write throws {@link DiskFullException} if the disk is full or
- * failing. Closing has no effect; call {@link #finish} or {@link #discard} instead. Not
- * thread-safe.
+ * BlobFile} once it is large. A write throws {@link DiskFullException} if there is not enough disk
+ * space, or if the disk fails. Closing has no effect; call {@link #finish} or {@link #discard}
+ * instead. Not thread-safe.
  */
 public final class BlobWriter extends OutputStream {
   private static final int SMALL_BODY = 1 << 10;
