@@ -33,7 +33,7 @@ class Gate:
         server.settimeout(PATIENCE)
         self.server, self.port = server, server.getsockname()[1]
 
-    def accept(self) -> "Waiter":
+    def accept(self) -> Waiter:
         connection = self.server.accept()[0]
         connection.settimeout(PATIENCE)
         return Waiter(connection)
@@ -133,7 +133,7 @@ class Supervisor(Program):
         command = [sys.executable, "-c", _START.replace("_slot", "_supervisor"), str(self.file), *arguments]
         super().__init__(command, folder, **variables)
 
-    def connect(self) -> "Supervisor":
+    def connect(self) -> Supervisor:
         ready = json.loads(self.expect('{"port"'))
         self.version = ready["version"]
         self.tasks = {task["name"]: task for task in ready["tasks"]}

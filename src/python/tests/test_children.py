@@ -5,11 +5,10 @@ import os
 import shutil
 import time
 from pathlib import Path
-from typing import Any
+from typing import Any, assert_type
 from unittest.mock import ANY
 
 import pytest
-from typing_extensions import assert_type
 
 from grapevine import Child, Client, JobFailed, _async_client, fan_out, task
 from grapevine import job as running

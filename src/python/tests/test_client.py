@@ -9,7 +9,7 @@ import pickle
 import socket
 import subprocess
 from collections.abc import Iterator
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -91,7 +91,7 @@ def test_option_of_the_decorator_reaches_the_job(
 ) -> None:
     monkeypatch.setattr(_tasks, "declared", {})
     earlier = client.submit("unserved")
-    tomorrow = datetime.now(timezone.utc) + timedelta(days=1)
+    tomorrow = datetime.now(UTC) + timedelta(days=1)
     gpu = [{"attribute": "gpu", "is": "EQUALS", "value": "yes"}]
     value = {
         "timeout": "PT1H",

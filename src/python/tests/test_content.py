@@ -8,7 +8,7 @@ import sys
 from collections import deque
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
-from datetime import date, datetime, timedelta, timezone
+from datetime import UTC, date, datetime, timedelta
 from decimal import Decimal
 from enum import Enum
 from math import inf, nan
@@ -98,10 +98,10 @@ def mirror_of(annotation: Any) -> Task[..., Any, Any]:
     return task(mirror)
 
 
-def function_of(parameters: str) -> Signature:
+def function_of(parameters: str, returns: str = "Any") -> Signature:
     """The function returns its arguments by their names."""
     scope = dict(globals())
-    exec(f"def function({parameters}): return locals()", scope)
+    exec(f"def function({parameters}) -> {returns}: return locals()", scope)
     return Signature(scope["function"])
 
 
@@ -159,7 +159,7 @@ def plain_form(*fields: tuple[str, Any]) -> Body:
         (set[Frozen], {Frozen(number=1)}),
         (Decimal, Decimal("0.10")),
         (UUID, UUID(int=1)),
-        (datetime, datetime(2020, 1, 1, tzinfo=timezone.utc)),
+        (datetime, datetime(2020, 1, 1, tzinfo=UTC)),
         (timedelta, timedelta(400, 1, 1)),
         (Pair, Pair(1, FILE)),
         (Page, Page(b"\xff", FILE)),
@@ -526,3 +526,12 @@ def test_piped_json_is_the_content_of_a_file_parameter_and_needs_a_parameter() -
     with pytest.raises(JobFailed, match="no parameter"):
         source.pipe(task(name="ping")(lambda: "pong")).result()
     assert mirror_of(Any).submit(None).pipe("ping").result() == "pong"
+
+
+def test_undefined_result_type_gives_plain_json() -> None:
+    assert function_of("a", returns="OnlyForTypeCheckers").result_schema() == {}
+
+
+def test_undefined_parameter_type_is_refused_with_advice() -> None:
+    with pytest.raises(TypeError, match="parameter a .* Pass an id or plain data"):
+        function_of("a: list[OnlyForTypeCheckers]")

@@ -11,12 +11,12 @@ from grapevine._errors import Mismatch
 
 @dataclass
 class Blur:
-    of: "Blur | Crop | Path"
+    of: Blur | Crop | Path
 
 
 @dataclass
 class Crop:
-    of: "Blur | Crop | Path"
+    of: Blur | Crop | Path
 
 
 def test_alternatives_of_a_recursive_union_do_not_double_at_each_level() -> None:

@@ -3,10 +3,9 @@
 import asyncio
 import contextlib
 from collections.abc import Iterator
-from typing import Any
+from typing import Any, assert_type
 
 import pytest
-from typing_extensions import assert_type
 
 from grapevine import AsyncClient, BadInput, Client, GrapevineError, JobFailed, around_job, job, task
 

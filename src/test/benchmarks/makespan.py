@@ -195,7 +195,7 @@ class RoundRobin:
                     try:
                         if port in alive:
                             return self.post(port, JOB_SECONDS)
-                    except (OSError, HTTPException):
+                    except OSError, HTTPException:
                         alive.discard(port)
             raise AssertionError("All workers have failed.")
 

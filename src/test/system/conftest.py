@@ -102,20 +102,21 @@ def user_software(options, tmp_path_factory):
         pytest.skip("This test needs root, uv, curl, ip and util-linux.")
     if reason := namespaces.probe("ip link add lan type bridge"):
         pytest.skip(f"This machine cannot make namespaces: {reason}")
-    if namespaces.probe(f"{PYTHON} -c 'import sys; sys.exit(sys.version_info < (3, 10))'"):
-        pytest.skip(f"This test needs Python 3.10 or later as {PYTHON}.")
+    if namespaces.probe(f"setpriv --reuid=62000 --regid=62000 --clear-groups sh -c '{PYTHON} -c pass'"):
+        pytest.skip(f"This test needs a Python that every user can run, unlike {PYTHON}.")
 
     os.umask(0o022)
     folder = tmp_path_factory.mktemp("software")
     (folder / "bin").mkdir()
     programs = {file.name: file for place in ("/bin", "/usr/bin") for file in Path(place).iterdir()}
+    programs["python3"] = Path(PYTHON)
     for name, program in programs.items():
         if not name.startswith(("java", "uv")):
             (folder / "bin" / name).symlink_to(program)
     shutil.copy(uv, folder / "bin")
     sources = options.wheel or [ROOT / "src/python", ROOT / "src/python/launcher"]
     sources = [*sources, "colorama"]  # uv locks for all platforms, and tqdm needs this on Windows.
-    pip = [sys.executable, "-m", "pip", "--python", PYTHON]
+    pip = [sys.executable, "-m", "pip"]
     environment = os.environ | {"GRAPEVINE_JAR": "from-target"}
     subprocess.run([*pip, "wheel", "-q", "--wheel-dir", folder / "wheels", *sources], env=environment, check=True)
     return folder

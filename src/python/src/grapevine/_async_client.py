@@ -1,7 +1,5 @@
 """The client for Grapevine's REST API. The blocking `Client` runs the same coroutines."""
 
-from __future__ import annotations
-
 import codecs
 import contextlib
 import copy
@@ -28,7 +26,7 @@ from collections.abc import (
 from dataclasses import replace
 from datetime import timedelta
 from pathlib import Path
-from typing import Any, BinaryIO, Generic, TypeVar, cast
+from typing import Any, BinaryIO, cast
 from urllib.parse import quote
 
 import httpx
@@ -57,7 +55,6 @@ from grapevine._options import Declared, as_members, as_query, checked_key, comb
 from grapevine._running import job as running
 from grapevine._transport import Transport
 
-R = TypeVar("R")
 OnProgress = Callable[[int, str], object]
 _Submission = Callable[["AsyncClient"], Awaitable[list["AsyncJob[Any]"]]]
 
@@ -128,9 +125,7 @@ class AsyncClient:
             job async for submit in self._submissions(type, payloads, options) for job in await submit(self)
         ]
 
-    async def map(
-        self, type: str | Declared, payloads: Iterable[Any], **options: Any
-    ) -> AsyncGenerator[Any, None]:
+    async def map(self, type: str | Declared, payloads: Iterable[Any], **options: Any) -> AsyncGenerator[Any]:
         pending = _Pending()
         fail_fast = copy.copy(self)
         fail_fast._retries_if_busy = False
@@ -351,7 +346,7 @@ class AsyncClient:
         return response
 
 
-class AsyncJob(Generic[R]):
+class AsyncJob[R]:
     """A job submitted by an `AsyncClient`, with the same attributes and methods as `Job`."""
 
     def __init__(
@@ -379,7 +374,7 @@ class AsyncJob(Generic[R]):
                 return state
             self._latest = state["retriedBy"]
 
-    async def children(self) -> AsyncGenerator[dict[str, Any], None]:
+    async def children(self) -> AsyncGenerator[dict[str, Any]]:
         query = {"parent": (await self._state())["id"], "limit": PAGE_JOBS}
         while True:
             page = (await self._client._send("GET", "jobs", params=query)).json()
@@ -501,14 +496,14 @@ class AsyncJob(Generic[R]):
 
     async def stream(
         self, timeout: float | None = None, on_progress: OnProgress | None = None
-    ) -> AsyncGenerator[bytes, None]:
+    ) -> AsyncGenerator[bytes]:
         deadline = _deadline(timeout)
         await self._await_success(deadline, on_progress)
         return self._pieces("result", deadline)
 
     async def _pieces(
         self, part: str, deadline: float, headers: httpx.Headers | None = None
-    ) -> AsyncGenerator[bytes, None]:
+    ) -> AsyncGenerator[bytes]:
         """Yields a result, payload or file in chunks, resuming with a range request after a disconnect.
 
         If `headers` is given, the response headers are added to it.
@@ -548,7 +543,7 @@ class AsyncJob(Generic[R]):
         await self._state()
         return (await self._client._send("GET", f"{self._path}/log")).text
 
-    async def follow_log(self) -> AsyncGenerator[str, None]:
+    async def follow_log(self) -> AsyncGenerator[str]:
         await self._state()
         decoder = codecs.getincrementaldecoder("utf-8")("replace")
         async with self._stream("log", params={"follow": True}, wait=math.inf) as response:
@@ -711,7 +706,7 @@ def _submission(type: str, payload: Body | None, options: Mapping[str, Any]) -> 
 def _refusal(response: httpx.Response) -> GrapevineError:
     try:
         detail, problem = response.json()["detail"], str(response.json().get("type", ""))
-    except (ValueError, KeyError, TypeError):
+    except ValueError, KeyError, TypeError:
         detail, problem = f"{response.url} returned HTTP {response.status_code}.", ""
     hint = " Set GRAPEVINE_KEY to an API key for this peer." if response.status_code == 401 else ""
     return GrapevineError(detail + hint, response.status_code, problem)

@@ -1,7 +1,5 @@
 """Support for `fan_out`, by which a task returns child jobs that any worker can run."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import contextvars
@@ -10,21 +8,19 @@ import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import Any, Generic, TypeVar, cast
+from typing import Any, cast
 
 from grapevine._content import to_json, with_files
 from grapevine._forms import BINARY, CHILDREN, Body, Place, pointer_of
 from grapevine._running import job
 from grapevine._signature import Signature
 
-R = TypeVar("R", covariant=True)
-
 # File timestamps are coarse, so a file younger than this can change again without a new timestamp.
 _SETTLED_SECONDS = 0.02
 _MAX_HASHED_BYTES = 1 << 20
 
 
-class Child(Generic[R]):
+class Child[R]:
     """A call that `Task.job` has prepared for `fan_out`."""
 
     def __init__(self, entry: tuple[dict[str, Any], Body], signature: Signature, payload: Body) -> None:

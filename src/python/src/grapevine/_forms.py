@@ -7,8 +7,6 @@ each segment percent-encoded. A form without a `$` part, such as one from curl o
 object of its fields.
 """
 
-from __future__ import annotations
-
 import hashlib
 import io
 import mimetypes

@@ -48,7 +48,7 @@ def _is_locked(file: Path) -> bool:
     with file.open("rb") as opened:
         try:
             fcntl.lockf(opened, fcntl.LOCK_SH | fcntl.LOCK_NB, 1, LOCKED_BYTE)
-        except (BlockingIOError, PermissionError):
+        except BlockingIOError, PermissionError:
             return True
     return False
 

@@ -57,7 +57,7 @@ class TasksChanged(ImportFailed):
 class Run:
     """One attempt of a job, with the log output and progress that the peer has not fetched yet."""
 
-    def __init__(self, call: Call, slot: "Slot") -> None:
+    def __init__(self, call: Call, slot: Slot) -> None:
         self.call, self.slot = call, slot
         self.log = ""
         self.progress: Progress | None = None
@@ -167,7 +167,7 @@ class Slot:
         try:
             (length,) = LENGTH.unpack(await self._reader.readexactly(LENGTH.size))
             message = pickle.loads(await self._reader.readexactly(length))
-        except (EOFError, OSError):
+        except EOFError, OSError:
             self.kill()
             return Failure(describe_exit(await self.ended))
         if not self.ended.done():

@@ -12,7 +12,7 @@ import traceback
 from collections.abc import Awaitable, Callable, Iterator
 from contextvars import ContextVar
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 from grapevine._content import encode_result
 from grapevine._errors import BadInput, Mismatch
@@ -20,12 +20,12 @@ from grapevine._forms import Body
 from grapevine._messages import Call, Cause, Failure
 from grapevine._signature import Signature
 
-Hook = TypeVar("Hook", bound=Callable[[], Iterator[Any] | contextlib.AbstractContextManager[Any]])
-
 hooks: list[Callable[[], Any]] = []
 
 
-def around_job(hook: Hook) -> Hook:
+def around_job[Hook: Callable[[], Iterator[Any] | contextlib.AbstractContextManager[Any]]](
+    hook: Hook,
+) -> Hook:
     """Runs each job within a context manager, which sees its exception but cannot suppress it.
 
     Decorate a generator function that yields once, or a function that returns a context manager. `job` is

@@ -9,6 +9,7 @@ The result of another job is always passed as the first argument.
 import contextlib
 import inspect
 import json
+from annotationlib import Format
 from collections.abc import Callable
 from enum import Enum
 from inspect import Parameter
@@ -34,7 +35,8 @@ class _ResultSchema(GenerateJsonSchema):
 class Signature:
     def __init__(self, function: Callable[..., Any]) -> None:
         self._function = function
-        self._signature = inspect.signature(function)
+        # An annotation may name a class that is imported only for type checkers.
+        self._signature = inspect.signature(function, annotation_format=Format.FORWARDREF)
         self._decoders: dict[str, Decoder] = {}
         self._required: list[str] = []
         self._others: Decoder | None = None  # The decoder for **kwargs.

@@ -14,6 +14,7 @@ import argparse
 import asyncio
 import contextlib
 import dataclasses
+import functools
 import json
 import os
 import re
@@ -113,7 +114,7 @@ class Endpoints:
             exchange = Exchange(await reader.readuntil(b"\r\n\r\n"), reader, writer)
             timeout.cancel()
             await self.route(exchange)
-        except (EOFError, ConnectionError, ValueError, asyncio.LimitOverrunError, asyncio.CancelledError):
+        except EOFError, ConnectionError, ValueError, asyncio.LimitOverrunError, asyncio.CancelledError:
             pass  # A health probe, an unknown client, or a request that the peer abandoned.
         finally:
             writer.close()
@@ -183,9 +184,8 @@ class Endpoints:
             run.cancel()
             if run.is_cancelled:
                 # The peer deletes the folder now, but the task may write into it for five more seconds.
-                run.outcome.add_done_callback(
-                    lambda _: in_background(asyncio.to_thread(shutil.rmtree, run.call.folder, True))
-                )
+                delete = functools.partial(shutil.rmtree, run.call.folder, ignore_errors=True)
+                run.outcome.add_done_callback(lambda _: in_background(asyncio.to_thread(delete)))
 
 
 def location_of(run: Run) -> str:

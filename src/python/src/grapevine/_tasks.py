@@ -1,7 +1,5 @@
 """The `task` decorator, and the `Task` object through which jobs are submitted."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import functools
@@ -9,7 +7,7 @@ import inspect
 import os
 import re
 from collections.abc import Callable, Coroutine, Iterable
-from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, Protocol, TypeVar, cast, overload
+from typing import Any, Concatenate, Protocol, Unpack, cast, overload
 
 from grapevine._async_client import AsyncClient, AsyncJob
 from grapevine._children import Child, awaited, call_here, list_of
@@ -21,21 +19,12 @@ from grapevine._running import hooks, job
 from grapevine._signature import Signature
 from grapevine._transport import complete
 
-if TYPE_CHECKING:
-    from typing_extensions import Unpack
-
-P = ParamSpec("P")
-R = TypeVar("R")
-Returned = TypeVar("Returned")
-T = TypeVar("T")
-S = TypeVar("S")
-
 _OWN = {"timeout", "attempt_timeout", "delay", "max_attempts", "backoff", "delivery", "requirements"}
 _INHERITED = {"priority", "labels"}
 declared: dict[str, Task[..., Any, Any]] = {}
 
 
-class Task(Generic[P, Returned, R]):
+class Task[**P, Returned, R]:
     """A function that workers can run. Calling it runs it locally, and `submit` runs it as a job."""
 
     def __init__(
@@ -135,17 +124,17 @@ def _clients_for(url: str | None, key: str | None) -> tuple[Client, AsyncClient]
 
 class _Decorator(Protocol):
     @overload
-    def __call__(
+    def __call__[**P, R](
         self, function: Callable[P, Coroutine[Any, Any, R]], /
     ) -> Task[P, Coroutine[Any, Any, R], R]: ...
     @overload
-    def __call__(self, function: Callable[P, R], /) -> Task[P, R, R]: ...
+    def __call__[**P, R](self, function: Callable[P, R], /) -> Task[P, R, R]: ...
 
 
 @overload
-def task(function: Callable[P, Coroutine[Any, Any, R]], /) -> Task[P, Coroutine[Any, Any, R], R]: ...
+def task[**P, R](function: Callable[P, Coroutine[Any, Any, R]], /) -> Task[P, Coroutine[Any, Any, R], R]: ...
 @overload
-def task(function: Callable[P, R], /) -> Task[P, R, R]: ...
+def task[**P, R](function: Callable[P, R], /) -> Task[P, R, R]: ...
 @overload
 def task(
     *,
@@ -208,9 +197,9 @@ def _is_same(one: Callable[..., Any], other: Callable[..., Any]) -> bool:
 
 
 @overload
-def fan_out(children: Iterable[Child[T]], /) -> list[T]: ...
+def fan_out[T](children: Iterable[Child[T]], /) -> list[T]: ...
 @overload
-def fan_out(
+def fan_out[T, **P, S](
     children: Iterable[Child[T]],
     /,
     then: Task[Concatenate[list[T], P], Any, S],

@@ -8,20 +8,19 @@ import os
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
 from concurrent.futures import ThreadPoolExecutor
-from typing import Any, ClassVar, TypeVar, cast
+from typing import Any, ClassVar, cast
 
 import httpx
 
 from grapevine._forms import Body
 
-T = TypeVar("T")
 _PARALLEL_CALLS = 4
 # A peer accepts only some hundreds of connections from all its clients.
 _PARALLEL_POLLS = 64
 _LIMITS = httpx.Limits(max_connections=None, max_keepalive_connections=64)
 
 
-def complete(call: Awaitable[T]) -> T:
+def complete[T](call: Awaitable[T]) -> T:
     """Runs a coroutine that never suspends."""
     try:
         call.__await__().send(None)
@@ -53,7 +52,7 @@ class Transport:
         self._is_local = _is_loopback(httpx.URL(url).host)
         self._pools: dict[tuple[int, Any], Any] = {}
 
-    def _pool(self, loop: Any, client: Callable[..., T], direct: Callable[..., Any]) -> T:
+    def _pool[T](self, loop: Any, client: Callable[..., T], direct: Callable[..., Any]) -> T:
         owner = os.getpid(), loop
         if owner not in self._pools:
             for other in list(self._pools):
@@ -78,14 +77,11 @@ class Transport:
         """Waits until few enough long polls are open, but not beyond the deadline (`time.monotonic`)."""
         polls = self._async_pool().polls
         seconds = None if deadline == math.inf else deadline - time.monotonic()
-        turn = asyncio.ensure_future(polls.acquire())
-        try:
-            # Before Python 3.12, `wait_for` can swallow a cancellation.
-            await asyncio.wait([turn], timeout=seconds)
+        async with contextlib.AsyncExitStack() as turn:
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout(seconds):
+                    await turn.enter_async_context(polls)
             yield
-        finally:
-            if not turn.cancel() and not turn.cancelled():
-                polls.release()
 
     async def _read(self, body: Body) -> AsyncIterator[bytes]:
         chunks = iter(body)
@@ -104,11 +100,11 @@ class Transport:
     async def sleep(self, seconds: float) -> None:
         await asyncio.sleep(seconds)
 
-    async def compute(self, function: Callable[..., T], *args: Any) -> T:
+    async def compute[T](self, function: Callable[..., T], *args: Any) -> T:
         """Calls a function that may block on file I/O, without blocking the event loop."""
         return await asyncio.to_thread(function, *args)
 
-    async def each(self, function: Callable[[T], Awaitable[None]], items: Iterable[T]) -> None:
+    async def each[T](self, function: Callable[[T], Awaitable[None]], items: Iterable[T]) -> None:
         """Calls the function on each item with limited concurrency. All calls have ended when this raises."""
         remaining = iter(items)
 
@@ -156,10 +152,10 @@ class BlockingTransport(Transport):
     async def sleep(self, seconds: float) -> None:
         time.sleep(seconds)
 
-    async def compute(self, function: Callable[..., T], *args: Any) -> T:
+    async def compute[T](self, function: Callable[..., T], *args: Any) -> T:
         return function(*args)
 
-    async def each(self, function: Callable[[T], Awaitable[None]], items: Iterable[T]) -> None:
+    async def each[T](self, function: Callable[[T], Awaitable[None]], items: Iterable[T]) -> None:
         with ThreadPoolExecutor(_PARALLEL_CALLS) as threads:
             list(threads.map(lambda item: complete(function(item)), items))
 

@@ -9,7 +9,7 @@ import tempfile
 import uuid
 from collections.abc import Awaitable, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
@@ -120,7 +120,7 @@ class _InlinePeer:
             self._results[id] = outcome
             files = [self._store(place, file) for place, file in outcome.all_files().items()]
             state.update(status="SUCCEEDED", result={"mediaType": outcome.media_type, "files": files})
-        state["finishedAt"] = datetime.now(timezone.utc).isoformat()
+        state["finishedAt"] = datetime.now(UTC).isoformat()
         return state
 
     def _store(self, place: Place, file: Body) -> dict[str, Any]:

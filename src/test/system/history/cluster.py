@@ -164,7 +164,7 @@ class ClusterPeer(Peer):
         headers = {"Authorization": f"Bearer {key}", **dict(headers)}
         try:
             return send(self.port, method, path, body, headers, timeout=15)
-        except (OSError, ValueError, HTTPException):
+        except OSError, ValueError, HTTPException:
             return NO_ANSWER, {}
 
     def insist(self, method, path, body=None, headers=(), send=http.call):

@@ -97,7 +97,7 @@ class LimitedPeer(Peer):
         while self.process.poll() is None:
             try:
                 return json.load(self.call("GET", "network"))["addresses"][0]
-            except (OSError, KeyError):
+            except OSError, KeyError:
                 time.sleep(0.5)
         raise AssertionError("A peer did not start.")
 
@@ -108,7 +108,7 @@ class LimitedPeer(Peer):
                 answer = self.call("POST", path, body, media_type=media_type, key=key)
                 if answer.status != 503:
                     return answer
-            except (BrokenPipeError, ConnectionResetError):
+            except BrokenPipeError, ConnectionResetError:
                 if self.process.poll() is not None:
                     raise
             time.sleep(1)

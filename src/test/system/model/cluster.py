@@ -31,7 +31,7 @@ class ClusterPeer(Peer):
         headers = {"Authorization": f"Bearer {key_of(client)}", **dict(headers)}
         try:
             return http.exchange(self.port, method, path, body, headers)
-        except (OSError, HTTPException):
+        except OSError, HTTPException:
             return NO_ANSWER, b""
 
     def is_ready(self):

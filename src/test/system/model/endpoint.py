@@ -69,7 +69,7 @@ class Run:
             poll = select.poll()
             poll.register(self.connection, select.POLLIN)
             return not poll.poll(0)
-        except (ValueError, OSError):  # The connection has been closed.
+        except ValueError, OSError:  # The connection has been closed.
             return False
 
     def answer(self, how, token=None, entries=()):

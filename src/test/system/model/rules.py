@@ -55,9 +55,9 @@ class Job:
     overrides: dict = field(default_factory=dict)  # These come from the queries of retries.
     child_list: ChildList | None = None
     children: list | None = None  # This is None until the job has become a parent.
-    parent: "Job | None" = None
-    retry_of: "Job | None" = None
-    retry: "Job | None" = None
+    parent: Job | None = None
+    retry_of: Job | None = None
+    retry: Job | None = None
     status: str = "SCHEDULED"
     result: list | None = None
     attempts: int = 0

@@ -338,7 +338,7 @@ def live(*chosen):
         print(f"{step.__name__}: {step.__doc__}")
         try:
             step()
-        except (AssertionError, OSError):
+        except AssertionError, OSError:
             traceback.print_exc()
             failed.append(step.__name__)
     assert not failed, failed

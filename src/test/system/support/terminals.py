@@ -10,13 +10,14 @@ import select
 import shutil
 import signal
 import subprocess
+import sys
 import time
 from pathlib import Path
 
 from support.namespaces import sh
 
 PATIENCE = 300  # seconds for anything
-PYTHON = "/usr/bin/python3"  # that of root may be in its home
+PYTHON = os.path.realpath(sys.executable)  # Other users cannot reach the virtual environment.
 
 
 class Machine:

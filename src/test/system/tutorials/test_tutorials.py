@@ -22,7 +22,7 @@ import pytest
 from support import ROOT, namespaces, terminals
 from support.namespaces import sh
 from support.peers import JAVA_HOME, QUICK_START
-from support.terminals import PATIENCE, PYTHON, Terminal
+from support.terminals import PATIENCE, Terminal
 
 PDF_EXAMPLE = ROOT / "docs/examples/searchable-pdf"
 MAVEN_STAND_IN = f"""#!/bin/sh
@@ -222,6 +222,6 @@ def follow(name):
 def test_tutorial_works_as_it_is_written(name, users_folder):
     assert JAVA_HOME, "Set JAVA_HOME to a JDK 25."
     if name == "searchable-pdf.md":
-        download = [sys.executable, "-m", "pip", "--python", PYTHON, "download", "-q", "-d", users_folder / "wheels"]
+        download = [sys.executable, "-m", "pip", "download", "-q", "-d", users_folder / "wheels"]
         subprocess.run([*download, "-r", PDF_EXAMPLE / "requirements.txt"], check=True)
     namespaces.run(follow, users_folder, name)
