@@ -1,6 +1,6 @@
 # The functions that .ci/run and .ci/nightly share. Both source this file in the root of the repository.
 #
-# As root they install the programs that the checks need.
+# As root they install the programs that the checks need, except Python 3.15 and Node.js 26, which Debian does not have.
 source .ci/steps.sh
 source .ci/tools.sh
 image=grapevine:ci
@@ -8,7 +8,7 @@ logs=target
 declare -A images=(
   [debian]=debian:13
   [postgres]=$(sed -n 's/.*POSTGRES_IMAGE:-\(.*\)}/\1/p' docker-compose.postgres.yml)
-  [python]=python:3.13-slim
+  [python]=python:3.15-slim
   [seaweedfs]=chrislusf/seaweedfs:4.18
   [temurin]=$(sed -n 's/^ARG JRE_IMAGE=//p' Dockerfile)
 )
@@ -66,9 +66,6 @@ install_programs() {
   install_helm || return
   has chromedriver || packages+=(chromium chromium-driver chromium-headless-shell fonts-liberation)
   has fusermount3 || packages+=(fuse3)
-  has node || packages+=(nodejs)
-  has npm || packages+=(npm)
-  python3 -c 'import ensurepip' 2>/dev/null || packages+=(python3-venv)
   has go || packages+=(golang-go)
   has ip || packages+=(iproute2)
   has nft || packages+=(nftables)
@@ -87,7 +84,7 @@ install_programs() {
 # The tests of callbacks, of the web UI and of the set-up look for these libraries in target/python.
 prepare_python-libraries() {
   needs_pip || return
-  python3 -m pip install -q --upgrade --target target/python httpx==0.29.0 pydantic==2.14.4 tqdm==4.70.2 watchfiles==1.3.0 standardwebhooks==1.4.2 uv==0.13.15
+  python3 -m pip install -q --upgrade --target target/python httpx==0.29.0 pydantic==2.14.4 tqdm==4.70.2 watchfiles==1.3.0 standardwebhooks==1.4.2 uv==0.14.1
 }
 
 # The system tests are a pytest project: src/test/system/README.md. Further arguments go to pip.

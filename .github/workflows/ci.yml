@@ -39,6 +39,12 @@ jobs:
         with:
           distribution: temurin
           java-version: 25
+      - uses: actions/setup-python@6d4fd22b20465ccc0f7354476588e8df7c9ca0e0 # v7.1.0
+        with:
+          python-version: "3.15"
+      - uses: actions/setup-node@8fccf151e3ba8038c300f83b40c8fd1e94f9c5ce # v7.2.0
+        with:
+          node-version: 26
       - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
         with:
           go-version-file: src/test/system/interop/go/go.mod
@@ -83,13 +89,16 @@ jobs:
           distribution: temurin
           java-version: 25
           cache: maven
+      - uses: actions/setup-python@6d4fd22b20465ccc0f7354476588e8df7c9ca0e0 # v7.1.0
+        with:
+          python-version: "3.15"
       - run: ./mvnw -B -ntp -DskipTests package
       # The wheel's launcher needs WSL 2 on Windows.
       - name: Install the wheel and test it
         if: runner.os == 'macOS'
         run: |
           GRAPEVINE_JAR=from-target python3 -m pip wheel --no-deps --wheel-dir target src/python src/python/launcher
-          pipx install --preinstall "$PWD"/target/grapevine_client-*.whl target/grapevine_server-*.whl
+          pipx install --python python3.15 --preinstall "$PWD"/target/grapevine_client-*.whl target/grapevine_server-*.whl
           "$(pipx environment --value PIPX_BIN_DIR)/grapevine" --version
       - name: Run the tests that need no Linux
         if: ${{ !cancelled() }}

@@ -28,7 +28,7 @@ enum PeerKind {
     @Override
     List<String> command() {
       String node = Programs.onPath("node").orElseThrow().toString();
-      return List.of(node, "--import", "./polyfill.mjs", "peer.mjs");
+      return List.of(node, "peer.mjs");
     }
   },
 
