@@ -6,7 +6,7 @@
   <parent>
     <groupId>org.springframework.boot</groupId>
     <artifactId>spring-boot-starter-parent</artifactId>
-    <version>4.1.2</version>
+    <version>4.2.1</version>
     <relativePath/>
   </parent>
 
@@ -40,19 +40,17 @@
     <maven.compiler.release/>
     <maven.compiler.source>${java.version}</maven.compiler.source>
     <maven.compiler.target>${java.version}</maven.compiler.target>
-    <awssdk.version>2.59.7</awssdk.version>
-    <jmdns.version>3.6.5</jmdns.version>
-    <record-builder.version>52</record-builder.version>
+    <awssdk.version>2.61.10</awssdk.version>
+    <jmdns.version>3.6.6</jmdns.version>
+    <record-builder.version>53</record-builder.version>
     <standardwebhooks.version>1.3.0</standardwebhooks.version>
     <project.build.outputTimestamp>2026-11-23T00:00:00Z</project.build.outputTimestamp>
-    <!-- Spring Boot manages 11.0.27, which has known vulnerabilities such as CVE-2026-117517. -->
-    <tomcat.version>11.0.29</tomcat.version>
     <!-- Test classes that run at once, each in its own JVM. -->
     <forkCount>2</forkCount>
     <!-- These halve the processor time of a JVM that lives for minutes at most. Only Linux knows the large pages. -->
     <quickJvm>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Xlog:pagesize=off</quickJvm>
     <!-- Older versions load the tests in Maven's own JVM to share them out, which fails if that Java is older than 25. -->
-    <maven-surefire-plugin.version>3.6.1</maven-surefire-plugin.version>
+    <maven-surefire-plugin.version>3.7.0</maven-surefire-plugin.version>
     <maven-failsafe-plugin.version>${maven-surefire-plugin.version}</maven-failsafe-plugin.version>
     <!-- Tests measure the live heap, so a full collection must leave no garbage. The export lets them count virtual threads. -->
     <testJvm>${quickJvm} -XX:ReservedCodeCacheSize=200m -XX:SweeperThreshold=100 -XX:MarkSweepDeadRatio=0 -XX:MetaspaceSize=256m
@@ -140,7 +138,7 @@
         </plugin>
         <plugin>
           <!-- Generated code refuses an older runtime, so this is the oldest version that a supported Spring Boot manages (4.1.0). -->
-          <groupId>io.github.ascopes</groupId><artifactId>protobuf-maven-plugin</artifactId>
+          <groupId>io.github.ascopes</groupId><artifactId>protobuf-maven-plugin</artifactId><version>5.1.14</version>
           <configuration><protoc>4.34.2</protoc></configuration>
         </plugin>
         <plugin><groupId>com.diffplug.spotless</groupId><artifactId>spotless-maven-plugin</artifactId><version>3.12.0</version></plugin>
@@ -153,7 +151,7 @@
     </pluginManagement>
     <plugins>
       <plugin>
-        <artifactId>maven-toolchains-plugin</artifactId><version>3.2.0</version>
+        <artifactId>maven-toolchains-plugin</artifactId><version>3.3.0</version>
         <configuration><version>[25,)</version><useJdk>Never</useJdk></configuration>
         <executions>
           <execution>
@@ -213,8 +211,8 @@
             <configuration>
               <showWarnings>true</showWarnings>
               <annotationProcessorPaths>
-                <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>2.52.0</version></path>
-                <path><groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId><version>0.14.3</version></path>
+                <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>2.54.0</version></path>
+                <path><groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId><version>0.14.4</version></path>
               </annotationProcessorPaths>
               <compilerArgs combine.children="append">
                 <arg>-Xlint:all,-serial,-classfile,-path,-processing</arg>

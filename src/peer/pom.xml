@@ -38,7 +38,7 @@
       <exclusions><exclusion><groupId>software.amazon.awssdk</groupId><artifactId>netty-nio-client</artifactId></exclusion></exclusions>
     </dependency>
     <!-- The compiler warns if it cannot read the annotations of PostgreSQL's driver. -->
-    <dependency><groupId>org.checkerframework</groupId><artifactId>checker-qual</artifactId><version>3.55.1</version><scope>provided</scope></dependency>
+    <dependency><groupId>org.checkerframework</groupId><artifactId>checker-qual</artifactId><version>4.5.0</version><scope>provided</scope></dependency>
 
     <!-- Payload schemas, HTTP calls to a checked address, and signatures of webhooks -->
     <dependency>

@@ -54,7 +54,7 @@
       <build>
         <plugins>
           <plugin>
-            <groupId>com.github.siom79.japicmp</groupId><artifactId>japicmp-maven-plugin</artifactId><version>0.24.2</version>
+            <groupId>com.github.siom79.japicmp</groupId><artifactId>japicmp-maven-plugin</artifactId><version>1.1.0</version>
             <configuration>
               <parameter>
                 <includes><include>io.grapevine.client</include></includes>

@@ -77,7 +77,7 @@ public final class Workspace implements AutoCloseable {
    */
   public synchronized List<Path> layOut(List<FileEntry> files) throws IOException {
     if (files.isEmpty()) {
-      return List.of();
+      return new ArrayList<>();
     }
     FileLayout layout = new FileLayout(folder());
     List<Path> paths = new ArrayList<>();

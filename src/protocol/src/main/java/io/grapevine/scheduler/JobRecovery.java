@@ -85,7 +85,7 @@ final class JobRecovery {
    */
   Set<JobId> beginRead(Instant now, Predicate<JobId> isReadable) {
     if (nextDeadline().filter(at -> !now.isBefore(at)).isEmpty()) {
-      return Set.of();
+      return new LinkedHashSet<>();
     }
     jobs.keySet().stream().filter(isReadable).forEach(requested::add);
     isReading = !requested.isEmpty();

@@ -118,9 +118,6 @@ final class RouterState {
 
   /** Returns and clears the collected effects, with control messages first. */
   List<Effect> takeEffects() {
-    if (controls.isEmpty() && effects.isEmpty()) {
-      return List.of();
-    }
     List<Effect> taken = new ArrayList<>(controls.size() + effects.size());
     controls.forEach((peer, rpc) -> taken.add(new Effect.SendControl(peer, rpc.build())));
     taken.addAll(effects);

@@ -54,16 +54,11 @@ public final class GossipRouterFuzz implements FuzzTarget {
       case 1 -> model.opened(in.next(), VERSIONS.get(in.below(3)));
       case 2 -> model.incoming(in.next());
       case 3 -> {
-        int kind = in.next();
-        if (kind % 4 == 0) {
-          model.disconnected(in.next());
-        } else if (kind % 4 == 1) {
-          model.closed(in.next());
-        } else if (kind % 4 == 2) {
-          int peer = in.next();
-          model.slow(peer, in.next() % 16 == 1);
-        } else {
-          model.unsubscribe(topic(in));
+        switch (in.next() % 4) {
+          case 0 -> model.disconnected(in.next());
+          case 1 -> model.closed(in.next());
+          case 2 -> model.slow(in.next(), in.next() % 16 == 1);
+          default -> model.unsubscribe(topic(in));
         }
       }
       case 4 -> model.subscribe(topic(in));

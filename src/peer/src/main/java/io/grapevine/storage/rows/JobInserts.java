@@ -120,7 +120,7 @@ public record JobInserts(JobTables tables) implements WriteBatch.ListWrite<JobIn
       }
     }
     if (rows.isEmpty()) {
-      return Map.of();
+      return new HashMap<>();
     }
     tables.lockUniqueKeys(batch);
     batch

@@ -130,8 +130,6 @@ class SubmitJobTest extends RestTest {
           {"type":"echo","payload":1,"labels":{"a":"\\u0000"}}        | /labels/a
           {"type":"echo","payload":1,"labels":{"a":"x\\ud83dy"}}      | /labels/a
           {"type":"echo","payload":1,"labels":{"a\\u0000":"x"}}       | /labels/a�
-          {"type":"echo","payload":1,"labels":{"\\ude00":"x"}}        | /labels/�
-          {"type":"echo","payload":1,"\\ud83d":"x"}                  | /�
           {"type":"echo","payload":1,"timeOut":"PT1S"}               | /timeOut
           {"type":"echo","payload":1,"timeOut":null}                 | /timeOut
           {"type":"echo","payload":1,"wish":{"deep":[1,{}]}}         | /wish
@@ -263,6 +261,8 @@ class SubmitJobTest extends RestTest {
         "{\"type\":\"echo\",\"type\":\"echo\",\"payload\":1}",
         "{\"type\":\"echo\",\"payload\":{\"a\":1,\"a\":2}}",
         "{\"type\":\"echo\",\"payload\":01}",
+        "{\"type\":\"echo\",\"payload\":1,\"labels\":{\"\\ude00\":\"x\"}}",
+        "{\"type\":\"echo\",\"payload\":1,\"\\ud83d\":\"x\"}",
         "{'type':'echo'}",
         "[]",
         "\"job\"",
