@@ -5,8 +5,8 @@ package io.grapevine.coordination;
  * paths or addresses.
  */
 public enum StoreFault {
-  /** The disk is full. */
-  FULL("The disk of this peer's store is full."),
+  /** The disk is full, or a file cannot be written for a reason that Java does not tell apart. */
+  FULL("The disk of this peer's store is full or cannot be written to."),
   /** The disk reports I/O errors, or the stored data is corrupt. */
   FAILING("The disk of this peer's store is failing."),
   /** Writes are timing out. */

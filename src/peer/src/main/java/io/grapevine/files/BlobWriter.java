@@ -12,6 +12,8 @@ import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Hashes and writes one blob. Data is buffered on the heap, and spills to a temporary {@link
@@ -20,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * instead. Not thread-safe.
  */
 public final class BlobWriter extends OutputStream {
+  private static final Logger LOG = LoggerFactory.getLogger(BlobWriter.class);
   private static final int SMALL_BODY = 1 << 10;
 
   private final FileFolder.Scope scope;
@@ -98,8 +101,8 @@ public final class BlobWriter extends OutputStream {
         }
       }
       return draft;
-    } catch (IOException unwritable) {
-      throw new DiskFullException(unwritable);
+    } catch (IOException failed) {
+      throw unwritable(failed);
     }
   }
 
@@ -119,9 +122,15 @@ public final class BlobWriter extends OutputStream {
       owner.install(complete, digest);
     } catch (DiskFullException full) {
       throw full;
-    } catch (IOException unwritable) {
-      throw new DiskFullException(unwritable);
+    } catch (IOException failed) {
+      throw unwritable(failed);
     }
+  }
+
+  /** Logs the cause, which clients do not see because it names a path. */
+  private static DiskFullException unwritable(IOException cause) {
+    LOG.warn("Cannot write a file: {}", cause.toString());
+    return new DiskFullException(cause);
   }
 
   /** Returns the blob, which is on the heap unless it is large. */

@@ -27,9 +27,12 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 
 class FileFolderTest {
   private static final int PIECE = BlobFile.PIECE;
@@ -63,11 +66,14 @@ class FileFolderTest {
   }
 
   @Test
-  void blobThatCannotBeRenamedFailsLikeOneThatCannotBeWritten() throws IOException {
+  @ExtendWith(OutputCaptureExtension.class)
+  void blobThatCannotBeRenamedFailsLikeOneThatCannotBeWritten(CapturedOutput log)
+      throws IOException {
     Files.createDirectories(path(LARGE).resolve("obstacle"));
 
     assertThatThrownBy(() -> write(request(), LARGE)).isInstanceOf(DiskFullException.class);
     assertThat(root.resolve("tmp")).isEmptyDirectory();
+    assertThat(log).contains("Cannot write a file", path(LARGE).toString());
   }
 
   @Test
