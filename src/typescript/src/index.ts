@@ -445,8 +445,7 @@ function keyHeader(given?: string): string {
  */
 function upload(body: Blob): RequestInit {
   if (body.size <= MAX_INLINE_BYTES) return { body };
-  const runtime = globalThis as any;
-  const usual = runtime[Symbol.for(`undici.globalDispatcher.${parseInt(runtime.process?.versions?.undici) >= 8 ? 2 : 1}`)];
+  const usual = (globalThis as any)[Symbol.for('undici.globalDispatcher.2')];
   const dispatcher = usual && { dispatch: (request: object, handler: object) => usual.dispatch({ ...request, headersTimeout: 0 }, handler) };
   return { body, redirect: 'error', window: null, dispatcher } as RequestInit;
 }

@@ -104,7 +104,7 @@ test('a file that the peer turns out to lack is sent after all', async t => {
 });
 
 test('an upload outlasts the time for which Node.js waits for an answer', async t => {
-  const key = Symbol.for('undici.globalDispatcher.1');
+  const key = Symbol.for('undici.globalDispatcher.2');
   await client.request('queues');
   const usual = globalThis[key];
   globalThis[key] = new usual.constructor({ headersTimeout: 500 });
