@@ -528,10 +528,20 @@ def test_piped_json_is_the_content_of_a_file_parameter_and_needs_a_parameter() -
     assert mirror_of(Any).submit(None).pipe("ping").result() == "pong"
 
 
-def test_undefined_result_type_gives_plain_json() -> None:
-    assert function_of("a", returns="OnlyForTypeCheckers").result_schema() == {}
+@pytest.mark.parametrize(
+    "annotation", ["OnlyForTypeCheckers", "json.submodule.Type", "__import__('absent').Type"]
+)
+def test_undefined_result_type_gives_plain_json(annotation: str) -> None:
+    assert function_of("a", returns=annotation).result_schema() == {}
 
 
 def test_undefined_parameter_type_is_refused_with_advice() -> None:
-    with pytest.raises(TypeError, match="parameter a .* Pass an id or plain data"):
+    with pytest.raises(TypeError, match="parameter a .* Import it at run time"):
         function_of("a: list[OnlyForTypeCheckers]")
+
+
+def test_quoted_annotation_may_name_a_type_parameter() -> None:
+    def first[T](values: "list[T]") -> T:  # noqa: UP037
+        return values[0]
+
+    assert Signature(first).schema()["type"] == "array"

@@ -298,6 +298,23 @@ def test_task_can_use_multiprocessing(start: Start, method: str) -> None:
     assert run(start(SCRIPT).connect(), body).result == [4, 9]
 
 
+@pytest.mark.skipif(sys.platform != "linux", reason="Other systems do not fork by default.")
+def test_process_pool_shares_the_job_of_its_task(start: Start) -> None:
+    body = "with multiprocessing.Pool(1) as pool: return pool.apply(folder) == job.folder"
+    assert run(start(f"{SCRIPT}def folder(): return job.folder").connect(), body).result is True
+
+
+def test_task_can_choose_its_start_method(start: Start) -> None:
+    body = "multiprocessing.set_start_method('spawn'); return multiprocessing.get_start_method()"
+    assert run(start(SCRIPT).connect(), body).result == "spawn"
+
+
+def test_event_loop_is_restored_after_a_job_that_ran_its_own(start: Start) -> None:
+    supervisor = start(SCRIPT).connect()
+    assert run(supervisor, "return asyncio.run(asyncio.sleep(0, 1))").result == 1
+    assert run(supervisor, "return asyncio.get_event_loop().is_closed()").result is False
+
+
 @pytest.mark.parametrize(("end", "code"), [("sys.exit(7)", 7), ("return 'child'", 0)])
 def test_forked_child_never_answers_for_its_parent(start: Start, end: str, code: int) -> None:
     body = f"if not os.fork(): {end}\nreturn os.waitstatus_to_exitcode(os.wait()[1])"

@@ -25,6 +25,9 @@ from grapevine._decoding import Decoder, Field, Upload, as_upload, parse
 from grapevine._errors import Mismatch
 from grapevine._forms import ARGUMENTS, BINARY, JSON, PIPED, Body, Layout
 
+# Raised by an annotation whose type is imported only for type checkers, or is not installed.
+_UNDEFINED = NameError, AttributeError, ImportError
+
 
 class _ResultSchema(GenerateJsonSchema):
     def datetime_schema(self, schema: Any) -> dict[str, Any]:
@@ -50,7 +53,7 @@ class Signature:
         self._is_single = len(self._decoders) == 1 and not self._others
         self.result = Decoder(Any)
         # Some return types, such as a NumPy array, have no schema. The caller then gets plain JSON.
-        with contextlib.suppress(NameError, PydanticUserError):
+        with contextlib.suppress(*_UNDEFINED, PydanticUserError):
             self.result = Decoder(self._resolve(self._signature.return_annotation))
 
     def _decoder_of(self, parameter: Parameter) -> Decoder:
@@ -60,7 +63,9 @@ class Signature:
         try:
             annotation = self._resolve(parameter.annotation)
             return Decoder(Optional[annotation] if parameter.default is None else annotation)  # noqa: UP045
-        except (NameError, PydanticUserError) as error:
+        except _UNDEFINED as error:
+            raise TypeError(f"{where} has an undefined type. Import it at run time. ({error})") from None
+        except PydanticUserError as error:
             reason = str(error).split(". ")[0]
             raise TypeError(
                 f"{where} cannot be read from JSON. Pass an id or plain data. ({reason})"
@@ -68,7 +73,9 @@ class Signature:
 
     def _resolve(self, annotation: Any) -> Any:
         holder = SimpleNamespace(__annotations__={"it": Any if annotation is Parameter.empty else annotation})
-        return get_type_hints(holder, inspect.unwrap(self._function).__globals__, include_extras=True)["it"]
+        function = inspect.unwrap(self._function)
+        generics = {it.__name__: it for it in getattr(function, "__type_params__", ())}
+        return get_type_hints(holder, function.__globals__, generics, include_extras=True)["it"]
 
     def schema(self) -> dict[str, Any]:
         """Returns the JSON Schema of the payload."""

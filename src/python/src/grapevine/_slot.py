@@ -10,6 +10,7 @@ import contextlib
 import faulthandler
 import inspect
 import json
+import multiprocessing
 import os
 import pickle
 import select
@@ -50,6 +51,7 @@ class Slot:
         self.send(Ready(tasks, program.sources))
         project = os.getcwd()
         while call := self.receive():
+            asyncio.set_event_loop(self.loop)  # An earlier job may have unset it with `asyncio.run`.
             outcome = self.perform(call)
             # The task may have changed into its job's folder, which is about to be deleted.
             with contextlib.suppress(OSError):
@@ -153,12 +155,21 @@ def end_fork(error: BaseException | None) -> None:
     os._exit(1)
 
 
+def fork_by_default() -> None:
+    """Only forked children of a process pool inherit `job`, the pinned code and the setup of Django."""
+    if sys.platform == "linux":
+        # After `set_start_method`, a task could no longer choose another method.
+        defaults: Any = multiprocessing.context._default_context
+        defaults._default_context = multiprocessing.get_context("fork")
+
+
 def main() -> None:
     connection, lifeline = int(sys.argv[1]), int(sys.argv[2])
     sys.argv = ["grapevine"]
     os.set_inheritable(connection, False)
     slot = Slot(socket.socket(fileno=connection))
     asyncio.set_event_loop(slot.loop)
+    fork_by_default()
     threading.Thread(target=slot.watch, args=[lifeline], daemon=True).start()
     try:
         slot.serve()

@@ -196,6 +196,4 @@ def _in_memory(body: Body) -> Body:
 def _finish(awaitable: Awaitable[Any]) -> Any:
     """Runs an awaitable on another thread, because this one may already have a running event loop."""
     with ThreadPoolExecutor(1) as thread:
-        return thread.submit(
-            contextvars.copy_context().run, asyncio.run, asyncio.wait_for(awaitable, None)
-        ).result()
+        return thread.submit(contextvars.copy_context().run, asyncio.run, awaitable).result()
