@@ -409,6 +409,7 @@ paths:
         "406": {$ref: "#/components/responses/NotAcceptable"}
         "409": {$ref: "#/components/responses/IdempotencyConflict"}
         "413": {$ref: "#/components/responses/ContentTooLarge"}
+        "414": {$ref: "#/components/responses/UriTooLong"}
         "415": {$ref: "#/components/responses/UnsupportedMediaType"}
         "422": {$ref: "#/components/responses/UnknownFile"}
         "429": {$ref: "#/components/responses/QuotaExceeded"}
@@ -1328,6 +1329,7 @@ paths:
         "406": {$ref: "#/components/responses/NotAcceptable"}
         "409": {$ref: "#/components/responses/IdempotencyConflict"}
         "413": {$ref: "#/components/responses/ContentTooLarge"}
+        "414": {$ref: "#/components/responses/UriTooLong"}
         "415": {$ref: "#/components/responses/UnsupportedMediaType"}
         "422": {$ref: "#/components/responses/UnknownFile"}
         "429": {$ref: "#/components/responses/QuotaExceeded"}
@@ -2328,6 +2330,16 @@ components:
             title: Content too large
             status: 413
             detail: The body is too large for this peer.
+    UriTooLong:
+      description: The options are too long for a query.
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+          example:
+            type: /problems/invalid-request
+            title: Invalid request
+            status: 414
+            detail: The request target is too long for this peer.
     UnsupportedMediaType:
       description: "Unsupported media type: `unsupported-media-type`."
       content:
