@@ -99,7 +99,10 @@ def invited_machine_does_a_job():
     """The machine is a container in another network, so it reaches only the published port."""
     do("! docker compose exec requester grapevine invite countdown", "GRAPEVINE_JOIN_HOST")
     assert do(f"docker port {NAME}-requester-1").splitlines() == [f"8080/tcp -> 127.0.0.1:{PORTS[0]}"]
-    host = do("docker network inspect bridge --format '{{(index .IPAM.Config 0).Gateway}}'").strip()
+    # An engine that has never been restarted tells the bridge's gateway only for a running container.
+    probe = do(f"docker run --detach --rm --entrypoint sleep {TASKS}:1 60").split()[-1]
+    host = do("docker inspect --format '{{.NetworkSettings.Networks.bridge.Gateway}}' " + probe).strip()
+    do(f"docker kill {probe}")
     commands = block("grapevine invite").replace("server.example.org", f"{host} GRAPEVINE_JOIN_PORT={free_port()}")
     [invitation] = re.findall(r"(?m)^\S{80,}$", do(commands))
     do(f"docker run --detach --name {OUTSIDE} --env GRAPEVINE_INVITATION='{invitation}' {TASKS}:1 --join")
