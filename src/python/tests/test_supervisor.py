@@ -298,15 +298,43 @@ def test_task_can_use_multiprocessing(start: Start, method: str) -> None:
     assert run(start(SCRIPT).connect(), body).result == [4, 9]
 
 
-@pytest.mark.skipif(sys.platform != "linux", reason="Other systems do not fork by default.")
-def test_process_pool_shares_the_job_of_its_task(start: Start) -> None:
-    body = "with multiprocessing.Pool(1) as pool: return pool.apply(folder) == job.folder"
-    assert run(start(f"{SCRIPT}def folder(): return job.folder").connect(), body).result is True
+def test_process_pool_inherits_no_lock_from_its_slot(start: Start) -> None:
+    source = f"{SCRIPT}import threading\nLOCK = threading.Lock()\ndef is_locked(): return LOCK.locked()"
+    body = "with LOCK, multiprocessing.Pool(1) as pool: return pool.apply(is_locked)"
+    assert run(start(source).connect(), body).result is False
 
 
-def test_task_can_choose_its_start_method(start: Start) -> None:
-    body = "multiprocessing.set_start_method('spawn'); return multiprocessing.get_start_method()"
-    assert run(start(SCRIPT).connect(), body).result == "spawn"
+@pytest.mark.parametrize("method", ["fork", "spawn", "forkserver"])
+def test_job_is_refused_in_a_child_process(start: Start, method: str) -> None:
+    names = ["id", "type", "attempt", "traceparent", "folder"]
+    source = f"""{SCRIPT}
+def read(name):
+    job.progress(50)
+    try:
+        return str(getattr(job, name))
+    except RuntimeError as error:
+        return str(error)
+"""
+    body = f"with multiprocessing.get_context('{method}').Pool(1) as pool: return pool.map(read, {names})"
+    advice = "is not available in a child process. Read it in the task, and pass it as an argument."
+    assert run(start(source).connect(), body).result == [f"job.{name} {advice}" for name in names]
+
+
+def test_child_process_can_run_inline_jobs_and_fetch_their_files(start: Start) -> None:
+    source = f"""{SCRIPT}
+from grapevine.testing import inline
+
+@task
+def write() -> list[Path]:
+    (file := job.folder / "type").write_text(job.type)
+    return [file]
+
+def fetch():
+    with inline():
+        return write.submit().result()[0].read_text()
+"""
+    body = "with multiprocessing.Pool(1) as pool: return pool.apply(fetch)"
+    assert run(start(source).connect(), body).result == "write"
 
 
 def test_event_loop_is_restored_after_a_job_that_ran_its_own(start: Start) -> None:

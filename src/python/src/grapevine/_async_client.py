@@ -419,7 +419,7 @@ class AsyncJob[R]:
             ) from None
 
     async def _result_with_files(self, about: Any, parent: str | Path | None, deadline: float) -> Any:
-        parent = Path(parent or running.folder)
+        parent = Path(parent or running._download_folder())
         parent.mkdir(mode=0o700, parents=True, exist_ok=True)
         layout = Layout(parent)
         kept = set()

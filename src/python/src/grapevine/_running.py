@@ -20,6 +20,9 @@ from grapevine._forms import Body
 from grapevine._messages import Call, Cause, Failure
 from grapevine._signature import Signature
 
+# The environment variable by which a process knows that it descends from a slot, however it was started.
+SLOT_PID = "_GRAPEVINE_SLOT_PID"
+
 hooks: list[Callable[[], Any]] = []
 
 
@@ -38,23 +41,42 @@ def around_job[Hook: Callable[[], Iterator[Any] | contextlib.AbstractContextMana
 
 
 class RunningJob:
-    """The job running in this process. In a direct call of a task, `id` is empty and progress is ignored."""
+    """The job running in this process. In a direct call of a task, `id` is empty and progress is ignored.
+
+    In a child process of a worker's task, such as one of a process pool, each attribute raises `RuntimeError`
+    and progress is ignored. Such a process either knows no job, or keeps the one during which it was forked.
+    """
 
     def __init__(self) -> None:
         # Jobs overlap only under `testing.inline`. A new thread has no context, so it sees the latest job.
         self._own: ContextVar[Call] = ContextVar("job")
         self._folder: ContextVar[Path | None] = ContextVar("folder", default=None)
         self._calls: list[Call] = []
+        self._pid = 0  # The process that made these calls. A forked child inherits them.
         self._progress: tuple[int, str] | None = None
 
     @property
     def _call(self) -> Call | None:
-        return self._own.get(next(reversed(self._calls), None))
+        return self._own.get(next(reversed(self._calls), None)) if self._pid == os.getpid() else None
+
+    def _call_for(self, attribute: str) -> Call | None:
+        """Returns the current call, and refuses where the defaults of a direct call would be wrong."""
+        if not self._call and os.environ.get(SLOT_PID) not in (None, str(os.getpid())):
+            raise RuntimeError(
+                f"job.{attribute} is not available in a child process. Read it in the task, and pass it as an"
+                " argument."
+            )
+        return self._call
+
+    def _download_folder(self) -> Path:
+        """Returns the job's folder, or else a temporary one, which is also right for a child process."""
+        return self._call.folder if self._call else self._folder.get() or _temporary_folder(os.getpid())
 
     @contextlib.contextmanager
     def _enter(self, call: Call) -> Iterator[None]:
         token, self._progress = self._own.set(call), None
         self._calls.append(call)
+        self._pid = os.getpid()
         try:
             yield
         finally:
@@ -73,22 +95,22 @@ class RunningJob:
     @property
     def id(self) -> str:
         """The job's id, which is the same in each attempt."""
-        return self._call.job if self._call else ""
+        return call.job if (call := self._call_for("id")) else ""
 
     @property
     def type(self) -> str:
         """The job's work type, which is the name of its task."""
-        return self._call.task if self._call else ""
+        return call.task if (call := self._call_for("type")) else ""
 
     @property
     def attempt(self) -> int:
         """The number of this attempt, counted from 1."""
-        return self._call.attempt if self._call else 1
+        return call.attempt if (call := self._call_for("attempt")) else 1
 
     @property
     def traceparent(self) -> str:
         """The W3C trace context of this attempt, for calls to other services. It is empty without a trace."""
-        return self._call.traceparent if self._call else ""
+        return call.traceparent if (call := self._call_for("traceparent")) else ""
 
     @property
     def folder(self) -> Path:
@@ -96,9 +118,7 @@ class RunningJob:
 
         Outside a job it is a temporary folder that lasts until the process ends.
         """
-        if self._call:
-            return self._call.folder
-        return self._folder.get() or _temporary_folder(os.getpid())
+        return call.folder if (call := self._call_for("folder")) else self._download_folder()
 
     def progress(self, percent: float, message: str | None = "") -> None:
         """Reports progress from 0 to 100. It is cheap, because only the latest report is sent.

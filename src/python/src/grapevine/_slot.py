@@ -10,7 +10,6 @@ import contextlib
 import faulthandler
 import inspect
 import json
-import multiprocessing
 import os
 import pickle
 import select
@@ -26,7 +25,7 @@ from grapevine._loading import load
 from grapevine._messages import LENGTH, Call, Description, Failure, Progress, Ready, frame
 from grapevine._options import as_members
 from grapevine._paths import add_suffixes, link_open_files, write_result
-from grapevine._running import failure_of, hooks, job, run, trace_of
+from grapevine._running import SLOT_PID, failure_of, hooks, job, run, trace_of
 from grapevine._tasks import Task, declared
 
 PROGRESS_SECONDS = 0.25
@@ -155,21 +154,13 @@ def end_fork(error: BaseException | None) -> None:
     os._exit(1)
 
 
-def fork_by_default() -> None:
-    """Only forked children of a process pool inherit `job`, the pinned code and the setup of Django."""
-    if sys.platform == "linux":
-        # After `set_start_method`, a task could no longer choose another method.
-        defaults: Any = multiprocessing.context._default_context
-        defaults._default_context = multiprocessing.get_context("fork")
-
-
 def main() -> None:
     connection, lifeline = int(sys.argv[1]), int(sys.argv[2])
     sys.argv = ["grapevine"]
     os.set_inheritable(connection, False)
     slot = Slot(socket.socket(fileno=connection))
     asyncio.set_event_loop(slot.loop)
-    fork_by_default()
+    os.environ[SLOT_PID] = str(slot.pid)
     threading.Thread(target=slot.watch, args=[lifeline], daemon=True).start()
     try:
         slot.serve()
