@@ -39,12 +39,16 @@ record WaitReasons(Dispatcher dispatcher, JobQueue queue) {
       return throttled(job.spec, limits, now);
     }
     WaitReason reason = inQueue(id, job, now);
-    List<AwaitedWorker> others =
-        job.awaitedForLastAttempt(now).stream()
-            .map(it -> new AwaitedWorker(it.id(), null))
-            .toList();
+    List<KnownWorker> others = job.awaitedForLastAttempt(now);
     if (!others.isEmpty() && (reason.cause() == Cause.RETRY || reason.cause() == Cause.BUSY)) {
-      return new WaitReason(Cause.OTHER_WORKER, others, reason.refusals(), 1);
+      // The wait for workers that do no work ends before the quarantine does, so report the latter.
+      boolean waitsForQuarantine =
+          others.stream().noneMatch(it -> isAtWork(it, now)) && isItsWorkerInQuarantine(job, now);
+      return new WaitReason(
+          waitsForQuarantine ? Cause.QUARANTINE : Cause.OTHER_WORKER,
+          others.stream().map(it -> new AwaitedWorker(it.id(), null)).toList(),
+          reason.refusals(),
+          1);
     }
     if (reason.cause() != Cause.RETRY) {
       return reason;
@@ -52,6 +56,15 @@ record WaitReasons(Dispatcher dispatcher, JobQueue queue) {
     return job.awaitsOtherSchema()
         ? new WaitReason(Cause.MISMATCH, List.of(), reason.refusals(), 1)
         : new WaitReason(Cause.RETRY, List.of(), reason.refusals(), 1, job.backoffLeft(now));
+  }
+
+  /** Whether a worker that has tried the job is now in quarantine. */
+  private boolean isItsWorkerInQuarantine(JobAttempts job, Instant now) {
+    WorkerRegistry registry = registry(job.spec);
+    return registry
+        .present(job.spec, now)
+        .anyMatch(
+            it -> job.hasTried(it.id()) && registry.quarantine().isInQuarantine(it, job, now));
   }
 
   /** Returns why a lane's stored jobs are waiting. */

@@ -269,6 +269,22 @@ class FailingWorkerTest {
   }
 
   @Test
+  void lastAttemptsNameTheQuarantineWhileTheOtherWorkerOnlyDeclines() {
+    healthyWorkerWithJob(SECOND).declining();
+    fixture.worker(2, 1, SECOND).failing(BROKEN);
+    var options = JobSamples.OPTIONS.toBuilder().timeout(Duration.ofDays(2)).maxAttempts(2).build();
+    for (int number = 2; number <= 30; number++) {
+      fixture.submit(
+          new JobSpec(job(number), ECHO, JobSamples.content("clip"), options, null, "ada"));
+    }
+    fixture.run(Duration.ofMinutes(2));
+
+    for (int number = 2; number <= 30; number++) {
+      assertThat(reason(number).cause()).as("job %d", number).isEqualTo(Cause.QUARANTINE);
+    }
+  }
+
+  @Test
   void quarantinedWorkerGetsNoExtraTrialJobByReconnecting() {
     healthyWorkerWithJob(Duration.ofHours(1));
     Machine broken = fixture.worker(2, 1, SECOND).failing(REJECTED);
