@@ -49,7 +49,7 @@
     <forkCount>2</forkCount>
     <!-- These halve the processor time of a JVM that lives for minutes at most. Only Linux knows the large pages. -->
     <quickJvm>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Xlog:pagesize=off</quickJvm>
-    <!-- Older versions load the tests in Maven's own JVM to share them out, which fails if that Java is older than 25. -->
+    <!-- The latest release, which is newer than the one that Spring Boot manages. -->
     <maven-surefire-plugin.version>3.7.0</maven-surefire-plugin.version>
     <maven-failsafe-plugin.version>${maven-surefire-plugin.version}</maven-failsafe-plugin.version>
     <!-- Tests measure the live heap, so a full collection must leave no garbage. The export lets them count virtual threads. -->
