@@ -16,7 +16,7 @@
 
   <dependencies>
     <dependency><groupId>io.grapevine</groupId><artifactId>grapevine-peer</artifactId><version>${project.version}</version></dependency>
-    <dependency><groupId>io.libp2p</groupId><artifactId>jvm-libp2p</artifactId><version>1.3.5-RELEASE</version></dependency>
+    <dependency><groupId>io.libp2p</groupId><artifactId>jvm-libp2p</artifactId><version>1.4.2-RELEASE</version></dependency>
     <dependency><groupId>org.jetbrains.kotlin</groupId><artifactId>kotlin-stdlib</artifactId></dependency>
 
     <!-- Test helpers -->

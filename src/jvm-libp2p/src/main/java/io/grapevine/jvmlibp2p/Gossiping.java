@@ -5,17 +5,14 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pubsub.GossipService;
 import io.grapevine.libp2p.pubsub.TopicReader;
 import io.grapevine.libp2p.pubsub.TopicSnapshot;
-import io.libp2p.core.Connection;
 import io.libp2p.core.crypto.PrivKey;
 import io.libp2p.core.pubsub.MessageApi;
 import io.libp2p.core.pubsub.PubsubPublisherApi;
 import io.libp2p.core.pubsub.Topic;
 import io.libp2p.core.pubsub.ValidationResult;
 import io.libp2p.etc.types.NonCompleteException;
-import io.libp2p.pubsub.MaxCountTopicSubscriptionFilter;
 import io.libp2p.pubsub.NoPeersForOutboundMessageException;
 import io.libp2p.pubsub.PubsubRouterKt;
-import io.libp2p.pubsub.TopicSubscriptionFilter;
 import io.libp2p.pubsub.gossip.Gossip;
 import io.libp2p.pubsub.gossip.GossipRouter;
 import io.libp2p.pubsub.gossip.builders.GossipParamsBuilder;
@@ -24,9 +21,7 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -44,8 +39,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Publish and subscribe on jvm-libp2p. The library's defaults are overridden so that signatures are
- * verified, sequence numbers start at the wall-clock time, published messages are sent to all
- * subscribers, and the number of subscriptions is limited.
+ * verified, sequence numbers start at the wall-clock time, and published messages are sent to all
+ * subscribers.
  */
 final class Gossiping implements GossipService {
   private static final Logger LOG = LoggerFactory.getLogger(Gossiping.class);
@@ -53,8 +48,6 @@ final class Gossiping implements GossipService {
   private static final Duration CALL_WAIT = Duration.ofSeconds(5);
   private static final int READERS = 2;
   private static final int MAX_UNREAD = 1_024;
-  private static final int MAX_TOPICS_PER_PEER = 1_024;
-  private static final int MAX_SUBSCRIPTIONS_PER_REQUEST = 256;
 
   private final ScheduledExecutorService routerThread =
       new ScheduledThreadPoolExecutor(
@@ -79,22 +72,12 @@ final class Gossiping implements GossipService {
   private final PubsubPublisherApi publisher;
   private final Set<String> joined = ConcurrentHashMap.newKeySet();
 
-  /**
-   * The connected peers that had no gossip stream at the last check. Accessed by only one thread.
-   */
-  private Set<io.libp2p.core.PeerId> streamless = Set.of();
-
   Gossiping(PrivKey identity) {
     GossipRouterBuilder builder = new GossipRouterBuilder();
     builder.setScheduledAsyncExecutor(routerThread);
     builder.setMessageValidator(PubsubRouterKt.getSIGNATURE_ROUTER_VALIDATOR());
     builder.setParams(
         new GossipParamsBuilder().floodPublishMaxMessageSizeThreshold(Integer.MAX_VALUE).build());
-    builder.setSubscriptionTopicSubscriptionFilter(
-        new MaxCountTopicSubscriptionFilter(
-            MAX_SUBSCRIPTIONS_PER_REQUEST,
-            MAX_TOPICS_PER_PEER,
-            new TopicSubscriptionFilter.AllowAllTopicSubscriptionFilter()));
     router = builder.build();
     gossip = new Gossip(router);
     publisher =
@@ -104,27 +87,6 @@ final class Gossiping implements GossipService {
   /** Returns the gossip protocol, which the host serves and opens on every connection. */
   Gossip protocol() {
     return gossip;
-  }
-
-  /**
-   * Opens the gossip stream to connected peers that have had none for two calls in a row. Waiting
-   * for the second call avoids duplicating a stream that is still being negotiated.
-   *
-   * <p>The library opens this stream once for each connection, and keeps only the first stream to
-   * each peer. Two peers that dial each other simultaneously get two connections. If the one that
-   * carries the stream is closed later, they would stay connected but never gossip again.
-   */
-  void reopenLostStreams(List<Connection> connections) {
-    Map<io.libp2p.core.PeerId, Connection> lacking = new HashMap<>();
-    connections.forEach(one -> lacking.put(one.secureSession().getRemoteId(), one));
-    lacking.keySet().removeAll(writable());
-    for (io.libp2p.core.PeerId peer : streamless) {
-      Connection connection = lacking.remove(peer);
-      if (connection != null) {
-        gossip.handleConnection(connection);
-      }
-    }
-    streamless = lacking.keySet();
   }
 
   @Override

@@ -40,7 +40,7 @@ final class JvmLibp2pNetwork implements Swarm {
   private final Host host;
   private final IdentifyExchange identifyExchange;
   private final AddressBook addressBook = new AddressBook();
-  private final Reconnector upkeep = new Reconnector();
+  private final Reconnector reconnector = new Reconnector();
   private final Map<PeerId, CompletableFuture<Connection>> dials = new ConcurrentHashMap<>();
   private volatile List<Multiaddr> addresses = List.of();
   private final Set<String> served = ConcurrentHashMap.newKeySet();
@@ -65,10 +65,7 @@ final class JvmLibp2pNetwork implements Swarm {
               ? ListenAddresses.resolve(Translations.sockets(host.listenAddresses()))
               : given.announce();
       identifyExchange.refresh(host, network.addresses);
-      network.upkeep.start(
-          network,
-          given.bootstrap(),
-          () -> gossiping.reopenLostStreams(host.getNetwork().getConnections()));
+      network.reconnector.start(network, given.bootstrap());
       return new PeerNetwork(network, gossiping, Optional.empty());
     } catch (IOException failure) {
       network.close();
@@ -182,7 +179,7 @@ final class JvmLibp2pNetwork implements Swarm {
 
   @Override
   public void close() {
-    upkeep.close();
+    reconnector.close();
     try {
       Futures.await(host.stop(), CLOSE_LIMIT, "stop");
     } catch (IOException late) {

@@ -16,9 +16,8 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Performs the periodic tasks that the library does not handle: redials the bootstrap peers and
- * reopens lost gossip streams. Each bootstrap peer has its own virtual thread, so a hanging dial
- * does not delay the others.
+ * Redials the bootstrap peers, which the library does not do. Each has its own virtual thread, so a
+ * hanging dial does not delay the others.
  */
 final class Reconnector implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Reconnector.class);
@@ -30,34 +29,27 @@ final class Reconnector implements AutoCloseable {
 
   private final List<Thread> threads = new ArrayList<>();
 
-  private interface Loop {
-    void run() throws InterruptedException;
-  }
-
   /**
    * @param bootstrap addresses that end in a peer id; the host's own id is skipped, so that all
    *     machines can use the same list
-   * @param repairGossip a callback that is called once a second
    */
-  synchronized void start(Swarm host, List<Multiaddr> bootstrap, Runnable repairGossip) {
+  synchronized void start(Swarm host, List<Multiaddr> bootstrap) {
     Map<PeerId, List<Multiaddr>> peers =
         bootstrap.stream().collect(groupingBy(address -> PeerId.at(address).orElseThrow()));
     peers.remove(host.peerId());
-    peers.forEach(
-        (peer, addresses) -> start("jvm-libp2p-dial", () -> redial(host, peer, addresses)));
-    start("jvm-libp2p-repair", () -> repeat(repairGossip));
+    peers.forEach((peer, addresses) -> start(host, peer, addresses));
   }
 
-  private void start(String name, Loop loop) {
+  private void start(Swarm host, PeerId peer, List<Multiaddr> addresses) {
     Runnable untilClosed =
         () -> {
           try {
-            loop.run();
+            redial(host, peer, addresses);
           } catch (InterruptedException closed) {
             Thread.currentThread().interrupt();
           }
         };
-    threads.add(Thread.ofVirtual().name(name).start(untilClosed));
+    threads.add(Thread.ofVirtual().name("jvm-libp2p-dial").start(untilClosed));
   }
 
   private static void redial(Swarm host, PeerId peer, List<Multiaddr> addresses)
@@ -78,17 +70,6 @@ final class Reconnector implements AutoCloseable {
       }
       // With jitter, two peers that list each other rarely dial at the same moment.
       Thread.sleep(ThreadLocalRandom.current().nextLong(backoffMillis / 2, backoffMillis));
-    }
-  }
-
-  private static void repeat(Runnable repairGossip) throws InterruptedException {
-    while (true) {
-      Thread.sleep(INTERVAL);
-      try {
-        repairGossip.run();
-      } catch (RuntimeException failed) {
-        LOG.debug("Checking the gossip streams failed", failed);
-      }
     }
   }
 
