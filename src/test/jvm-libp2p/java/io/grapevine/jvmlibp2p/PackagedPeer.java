@@ -44,12 +44,12 @@ final class PackagedPeer implements AutoCloseable {
     return "/ip4/127.0.0.1/tcp/%d/p2p/%s".formatted(relay.port(), id);
   }
 
-  /** Sets the arguments for this start and all later ones. */
   /** Restricts all further jobs to these workers. */
   void sendJobsTo(PackagedPeer... peers) {
     workers = Stream.of(peers).map(peer -> "\"" + peer.id + "\"").toList();
   }
 
+  /** Sets the arguments for this start and all later ones. */
   void start(String... arguments) throws IOException {
     settings = List.of(arguments);
     restart();
