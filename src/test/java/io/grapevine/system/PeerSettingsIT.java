@@ -1,7 +1,9 @@
 package io.grapevine.system;
 
 import static io.grapevine.client.JobBuilder.Comparison.EQUALS;
+import static io.grapevine.job.message.Announcement.MAX_WORK_TYPES;
 import static io.grapevine.testing.Deployment.PATIENCE;
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -10,10 +12,12 @@ import static org.awaitility.Awaitility.await;
 import io.grapevine.client.JobClient;
 import io.grapevine.client.JobHandler;
 import io.grapevine.client.JobId;
+import io.grapevine.coordination.directory.WorkTypeDescription;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WaitReason.Cause;
+import io.grapevine.job.WorkType;
 import io.grapevine.job.selection.ScoredBid;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.starter.Peer;
@@ -22,6 +26,9 @@ import io.grapevine.storage.results.SqlResultStore;
 import io.grapevine.storage.sql.TestPostgres;
 import io.grapevine.testing.Ports;
 import io.grapevine.testing.TcpRelay;
+import io.grapevine.work.WorkContext;
+import io.grapevine.work.WorkHandler;
+import io.grapevine.work.WorkResult;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
@@ -71,6 +78,18 @@ class PeerSettingsIT {
       started.incrementAndGet();
       opened.await();
       return text;
+    }
+  }
+
+  private record Trivial(WorkType type) implements WorkHandler {
+    @Override
+    public String description() {
+      return type.name();
+    }
+
+    @Override
+    public WorkResult run(WorkContext job) {
+      return WorkResult.json("done");
     }
   }
 
@@ -364,6 +383,38 @@ class PeerSettingsIT {
   }
 
   @Test
+  void workerWithTheMostWorkTypesIsListedWithAllAndGetsJobsOfEach() throws Exception {
+    List<WorkType> types = longTypes(MAX_WORK_TYPES);
+    Machine requester = start("requester", REQUESTER);
+    String chosen = types.stream().map(WorkType::name).collect(joining(","));
+    start(types, "worker", WORKER, requester.asBootstrap(), "worker.work-types=" + chosen);
+
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(
+            () ->
+                assertThat(requester.peer().workTypes().all())
+                    .extracting(WorkTypeDescription::description)
+                    .containsAll(types.stream().map(WorkType::name).toList()));
+    List<JobId> ids = types.stream().map(type -> requester.jobs().submit(type.name(), 1)).toList();
+    for (JobId id : ids) {
+      assertThat(requester.jobs().await(id, PATIENCE).as(String.class)).isEqualTo("done");
+    }
+  }
+
+  @Test
+  void workerWithTooManyWorkTypesDoesNotStart() {
+    // The worker also has echo and gate.
+    assertThatThrownBy(() -> start(longTypes(MAX_WORK_TYPES - 1), "worker", WORKER))
+        .rootCause()
+        .hasMessageContainingAll("257 work types", "256", "grapevine.worker.work-types");
+  }
+
+  private static List<WorkType> longTypes(int count) {
+    return IntStream.range(0, count).mapToObj(n -> new WorkType("%064d".formatted(n))).toList();
+  }
+
+  @Test
   void workerLeavesAJobAboveItsMaxPayloadSize() throws Exception {
     Machine machine = start("a", "worker.max-payload-size=2KB");
 
@@ -426,6 +477,10 @@ class PeerSettingsIT {
 
   /** Starts a peer. The settings lack their prefix, and win over the usual ones. */
   private Machine start(String name, String... settings) {
+    return start(List.of(), name, settings);
+  }
+
+  private Machine start(List<WorkType> furtherTypes, String name, String... settings) {
     int port = Ports.reserve();
     Stream<String> usual =
         Stream.of(
@@ -439,6 +494,9 @@ class PeerSettingsIT {
     TestPropertyValues.of(Stream.concat(usual, Stream.of(settings)).map("grapevine."::concat))
         .applyTo(context);
     context.registerBean(SimpleMeterRegistry.class, () -> new SimpleMeterRegistry());
+    for (WorkType type : furtherTypes) {
+      context.registerBean(type.name(), WorkHandler.class, () -> new Trivial(type));
+    }
     context.register(Gate.class, PeerAutoConfiguration.class);
     context.refresh();
     machines.add(new Machine(context, port));

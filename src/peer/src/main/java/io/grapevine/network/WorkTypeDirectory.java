@@ -69,7 +69,7 @@ public final class WorkTypeDirectory implements KnownWorkTypes {
     this.ownTypes = ownTypes;
     this.peers = peers;
     var server = new FrameServer(MAX_FRAME, MAX_REMOTE_TYPES, ANSWER_LIMIT, observer, this::answer);
-    host.register(new ProtocolBinding(Topics.WORK_TYPE_PROTOCOL, 64, server));
+    host.register(new ProtocolBinding(Topics.WORK_TYPE_PROTOCOL, MAX_REMOTE_TYPES, server));
   }
 
   @Override

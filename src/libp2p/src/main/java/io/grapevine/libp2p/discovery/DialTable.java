@@ -57,8 +57,8 @@ final class DialTable {
   /** Maximum number of concurrent dials per source. */
   static final int MAX_DIALS = 8;
 
-  /** Maximum number of candidates per source. */
-  static final int MAX_CANDIDATES = 4_096;
+  /** Maximum number of candidates per source. An announced one can have hundreds of topics. */
+  static final int MAX_CANDIDATES = 1_024;
 
   /** Maximum number of addresses kept per candidate. The most recent ones are retained. */
   static final int MAX_ADDRESSES = 8;

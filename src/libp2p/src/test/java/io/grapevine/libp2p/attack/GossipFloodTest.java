@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.libp2p.fuzz.Records;
 import io.grapevine.libp2p.gossip.GossipCounter;
+import io.grapevine.libp2p.gossip.config.GossipLimits;
 import io.grapevine.libp2p.gossip.MessageId;
 import io.grapevine.libp2p.gossip.config.GossipConfig;
 import io.grapevine.libp2p.gossip.config.GossipLimits;
@@ -64,7 +65,7 @@ class GossipFloodTest {
           eventually(
               () ->
                   assertThat(dropped(GossipCounter.SUBSCRIPTION_REFUSED))
-                      .isGreaterThan(rpcs * 1_000L - 200));
+                      .isGreaterThanOrEqualTo(rpcs * 1_000L - GossipLimits.DEFAULT.maxTopicsPerPeer()));
         });
   }
 

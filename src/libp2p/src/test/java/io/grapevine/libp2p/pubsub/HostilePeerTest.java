@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.libp2p.fuzz.Records;
 import io.grapevine.libp2p.gossip.GossipCounter;
+import io.grapevine.libp2p.gossip.config.GossipLimits;
 import io.grapevine.libp2p.gossip.GossipMessage;
 import io.grapevine.libp2p.gossip.MessageSigner;
 import io.grapevine.libp2p.gossip.Rpc;
@@ -178,7 +179,7 @@ class HostilePeerTest {
     assertThat(heard.poll(SOON.toSeconds(), TimeUnit.SECONDS)).isNotNull();
     try (Stream stream = open()) {
       write(stream, subscription());
-      for (int i = 0; i < 300; i++) {
+      for (int i = 0; i < GossipLimits.DEFAULT.maxTopicsPerPeer() + 200; i++) {
         write(stream, new ProtobufWriter().message(1, entry(true, "/flood/" + i)).toByteArray());
         write(stream, control(3, new ProtobufWriter().string(1, TOPIC)));
         write(stream, control(4, new ProtobufWriter().string(1, TOPIC).varint(3, 1L << 63)));

@@ -1,5 +1,6 @@
 package io.grapevine.network.wire;
 
+import static io.grapevine.job.message.Announcement.MAX_WORK_TYPES;
 import static io.grapevine.network.wire.WireFields.require;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -22,12 +23,11 @@ import org.jspecify.annotations.Nullable;
 /** Encodes and decodes the announcements that peers gossip. */
 public final class AnnouncementCodec {
   /** Maximum message size, in bytes. */
-  static final int MAX_BYTES = 16 << 10;
+  static final int MAX_BYTES = 32 << 10;
 
   /** Maximum size of a signed peer record, which is ample for the addresses of an honest peer. */
   static final int MAX_PEER_RECORD_BYTES = 2 << 10;
 
-  static final int MAX_WORK_TYPES = 64;
   static final int MAX_VERSION_LENGTH = 64;
   private static final int MAX_CAPABILITIES = 64;
 
@@ -44,7 +44,8 @@ public final class AnnouncementCodec {
   public record Decoded(Announcement announcement, @Nullable PeerRecord peerRecord) {}
 
   /**
-   * Encodes an announcement, leaving out whatever exceeds the limits that other peers enforce.
+   * Encodes an announcement with all its work types, and leaves out other details that exceed the
+   * size limits.
    *
    * @param peerRecord the signed peer record in its envelope; may be empty
    */
@@ -57,9 +58,7 @@ public final class AnnouncementCodec {
             .setVersion(WellFormedText.shortened(announcement.version(), MAX_VERSION_LENGTH));
     Optional.ofNullable(announcement.code().version()).ifPresent(message::setCodeVersion);
     Optional.ofNullable(announcement.code().reloadFailure()).ifPresent(message::setReloadFailure);
-    announcement.workTypes().stream()
-        .limit(MAX_WORK_TYPES)
-        .forEach(type -> message.addWorkTypes(type.name()));
+    announcement.workTypes().forEach(type -> message.addWorkTypes(type.name()));
     Load load = announcement.load();
     if (load != null) {
       message.setLoad(WireFields.load(load));
@@ -79,7 +78,7 @@ public final class AnnouncementCodec {
       String type = obstacle.getKey().name();
       String reason = WireFields.shortened(obstacle.getValue());
       length += type.length() + reason.getBytes(UTF_8).length + 3 * MAX_FIELD_OVERHEAD;
-      if (length <= MAX_BYTES && message.getObstaclesCount() < MAX_WORK_TYPES) {
+      if (length <= MAX_BYTES) {
         message.putObstacles(type, reason);
       }
     }

@@ -46,6 +46,8 @@ class AnnouncementCodecTest {
     Map<WorkType, String> obstacles = new TreeMap<>();
     for (int i = 0; i < Attributes.MAX_COUNT; i++) {
       attributes.put("a".repeat(60) + i, "v".repeat(Attributes.MAX_VALUE_LENGTH));
+    }
+    for (int i = 0; i < Announcement.MAX_WORK_TYPES; i++) {
       obstacles.put(new WorkType("t".repeat(60) + i), "o".repeat(200));
     }
     Announcement said =

@@ -48,6 +48,9 @@ public record Announcement(
   /** The maximum length of a peer's name. */
   public static final int MAX_NAME_LENGTH = 63;
 
+  /** The maximum number of work types that one peer can offer. */
+  public static final int MAX_WORK_TYPES = 256;
+
   /** The interval in a network of up to 50 peers. */
   public static final Duration MIN_INTERVAL = Duration.ofSeconds(10);
 

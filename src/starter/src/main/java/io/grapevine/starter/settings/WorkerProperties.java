@@ -1,6 +1,7 @@
 package io.grapevine.starter.settings;
 
 import io.grapevine.job.WorkType;
+import io.grapevine.job.message.Announcement;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.work.runner.Availability;
 import io.grapevine.worker.WorkerConfig;
@@ -66,14 +67,24 @@ public record WorkerProperties(
    *
    * @param name the peer's name
    * @param known work types with their concurrency; empty if the peer is not a worker
-   * @throws StartupException if a work type is unknown, or an attribute is malformed
+   * @throws StartupException if a work type is unknown, there are too many, or an attribute is
+   *     malformed
    */
   public WorkerConfig toConfig(String name, SortedMap<WorkType, Integer> known) {
     int used = processors == 0 ? Runtime.getRuntime().availableProcessors() : processors;
+    SortedMap<WorkType, Integer> offered = chosen(known);
+    if (offered.size() > Announcement.MAX_WORK_TYPES) {
+      throw new StartupException(
+          """
+          This worker has %s work types, but one worker can offer at most %s. Split them among \
+          several workers with grapevine.worker.work-types, or with --only for Python tasks.\
+          """
+              .formatted(offered.size(), Announcement.MAX_WORK_TYPES));
+    }
     return new WorkerConfig(
         used,
         slots,
-        chosen(known),
+        offered,
         RESERVATION,
         maxPayloadSize.toBytes(),
         RESULT_RETENTION,

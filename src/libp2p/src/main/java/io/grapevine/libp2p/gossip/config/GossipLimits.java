@@ -62,6 +62,6 @@ public record GossipLimits(
    */
   public static final GossipLimits DEFAULT =
       new GossipLimits(
-          6, 0.25, 5, 3, 32 * MIB, 131_072, 10, 5000, 3, 4 * MIB, 8192, 4096, 512, 3, 60, 100,
+          6, 0.25, 5, 3, 32 * MIB, 131_072, 10, 5000, 3, 4 * MIB, 8192, 4096, 512, 3, 60, 300,
           16_384, 1024, 16 * MIB, 16_384, 10);
 }
