@@ -18,6 +18,8 @@ final class Capacity {
   private final int sharedSlots;
   private final SortedMap<WorkType, Integer> fixed;
   private final SortedMap<WorkType, AdaptiveLimit> adaptive = new TreeMap<>();
+
+  /** Has no entry for an idle type, so that {@link #freeSlots} stays fast with many types. */
   private final SortedMap<WorkType, Integer> used = new TreeMap<>();
 
   /**
@@ -56,8 +58,10 @@ final class Capacity {
     int available = limit(type) - used(type);
     if (adaptive.containsKey(type)) {
       double free = 1 + ROUNDING;
-      for (WorkType each : adaptive.keySet()) {
-        free -= (double) used(each) / limit(each);
+      for (WorkType each : used.keySet()) {
+        if (adaptive.containsKey(each)) {
+          free -= (double) used(each) / limit(each);
+        }
       }
       available = Math.min(available, (int) (free * limit(type)));
     }
@@ -94,7 +98,7 @@ final class Capacity {
     if (used(type) == 0) {
       throw new IllegalStateException("no slot is used by " + type + ": " + this);
     }
-    used.merge(type, -1, Integer::sum);
+    used.computeIfPresent(type, (_, slots) -> slots == 1 ? null : slots - 1);
   }
 
   /** Applies an update to the adaptive limit of a type. Does nothing if its limit is fixed. */
