@@ -98,6 +98,14 @@ final class ObservedJob {
     return Collections.max(List.of(deadline, asked, searchEnd));
   }
 
+  /** A stall of the requester does not count towards its search for the worker. */
+  void requesterStalled(Duration time) {
+    if (resumedAt != null && !open.isEmpty()) {
+      resumedAt = resumedAt.plus(time);
+      searchEnd = searchEnd.plus(time);
+    }
+  }
+
   Duration longestSearch() {
     return Comparables.max(config.reconnect().search(), config.reconnect().shortSearch());
   }

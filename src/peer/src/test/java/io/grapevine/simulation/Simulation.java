@@ -729,7 +729,11 @@ final class Simulation {
       store.takeOver(peer);
     }
     if (world.chance(world.faults().crash() / 30)) {
-      peer.requester().handle(new SchedulerEvent.ProcessStalled(world.between(2_000, 4_000)));
+      Duration time = world.between(2_000, 4_000);
+      safety.jobs().values().stream()
+          .filter(watched -> watched.requester == peer && peer.isAlive())
+          .forEach(watched -> watched.requesterStalled(time));
+      peer.requester().handle(new SchedulerEvent.ProcessStalled(time));
     }
     if (peer.isAlive() && world.chance(world.faults().crash() / 30)) {
       drain(peer);

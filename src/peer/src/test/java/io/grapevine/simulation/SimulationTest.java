@@ -41,6 +41,12 @@ class SimulationTest {
   }
 
   @Test
+  @Tag("slow")
+  void resumedJobWhoseRequesterStallsEndsThatMuchLater() {
+    Simulation.run(4_840_449_292_476_310_250L);
+  }
+
+  @Test
   @Tag("quick")
   void awardsThatAreAnsweredLateDelayJobsAndFailNone() {
     Set<AttemptEnd> ends = EnumSet.noneOf(AttemptEnd.class);
