@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.libp2p.fuzz.Records;
 import io.grapevine.libp2p.gossip.GossipCounter;
-import io.grapevine.libp2p.gossip.config.GossipLimits;
 import io.grapevine.libp2p.gossip.MessageId;
 import io.grapevine.libp2p.gossip.config.GossipConfig;
 import io.grapevine.libp2p.gossip.config.GossipLimits;
@@ -65,7 +64,8 @@ class GossipFloodTest {
           eventually(
               () ->
                   assertThat(dropped(GossipCounter.SUBSCRIPTION_REFUSED))
-                      .isGreaterThanOrEqualTo(rpcs * 1_000L - GossipLimits.DEFAULT.maxTopicsPerPeer()));
+                      .isGreaterThanOrEqualTo(
+                          rpcs * 1_000L - GossipLimits.DEFAULT.maxTopicsPerPeer()));
         });
   }
 

@@ -7,12 +7,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.libp2p.fuzz.Records;
 import io.grapevine.libp2p.gossip.GossipCounter;
-import io.grapevine.libp2p.gossip.config.GossipLimits;
 import io.grapevine.libp2p.gossip.GossipMessage;
 import io.grapevine.libp2p.gossip.MessageSigner;
 import io.grapevine.libp2p.gossip.Rpc;
 import io.grapevine.libp2p.gossip.RpcDecoder;
 import io.grapevine.libp2p.gossip.config.GossipConfig;
+import io.grapevine.libp2p.gossip.config.GossipLimits;
 import io.grapevine.libp2p.gossip.config.QueueLimits;
 import io.grapevine.libp2p.gossip.config.RpcLimits;
 import io.grapevine.libp2p.host.Host;
