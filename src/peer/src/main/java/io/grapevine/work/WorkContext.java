@@ -67,8 +67,8 @@ public interface WorkContext {
 
   /**
    * Whether the run has been stopped or has timed out. Only handlers that compute without blocking
-   * need to check; blocking calls are interrupted. A handler that stops early must throw an
-   * exception.
+   * need to check; blocking calls are interrupted. The attempt has then failed, even if the handler
+   * returns a result.
    */
   boolean isCancelled();
 

@@ -99,10 +99,9 @@ public interface WorkHandler {
 
   /**
    * Runs one job, whose payload has been validated against the schema. The thread is interrupted
-   * when the job is cancelled or times out. A handler that stops early must throw an exception,
-   * since a normal return after the attempt's timeout counts as a success. An interrupt does not
-   * end a read from a {@link java.net.Socket}: use a client that handles interrupts, such as {@link
-   * java.net.http.HttpClient}, or set a time limit.
+   * when the job is cancelled or times out. A result that is returned after that is discarded. An
+   * interrupt does not end a read from a {@link java.net.Socket}: use a client that handles
+   * interrupts, such as {@link java.net.http.HttpClient}, or set a time limit.
    *
    * <p>Any exception that is not a {@link WorkFailedException} counts as a crash: the failure
    * includes the exception's class and message, and another worker may try.

@@ -27,8 +27,7 @@ public interface JobContext {
 
   /**
    * Whether this run has been cancelled. Only a handler that computes without blocking needs to
-   * check this. A handler that stops early must throw, because a normal return counts as success
-   * even after the timeout.
+   * check this. The attempt has then failed, even if the handler returns normally.
    */
   boolean isCancelled();
 

@@ -50,7 +50,7 @@ class SlowHandlerTest {
   }
 
   @Test
-  void overdueJobKeepsItsKeyAndSucceedsInItsOnlyAttempt() throws Exception {
+  void overdueJobKeepsItsKeyAndItsLateResultIsDiscarded() throws Exception {
     JobId slow = jobs.job("query", null).concurrencyKey("invoice").submit();
     JobId next = jobs.job("query", null).concurrencyKey("invoice").submit();
     awaitStuck(1);
@@ -58,10 +58,10 @@ class SlowHandlerTest {
     jobs.await(jobs.job("mail", null).delay(Duration.ofSeconds(6)).submit(), PATIENCE);
     assertThat(queries.starts).hasValue(1);
 
-    queries.answers.release(2);
+    queries.answers.release(3);
 
-    assertThat(jobs.await(slow, PATIENCE).as(Integer.class)).isOne();
-    assertThat(jobs.await(next, PATIENCE).as(Integer.class)).isEqualTo(2);
+    assertThat(jobs.await(slow, PATIENCE).as(Integer.class)).isEqualTo(2);
+    assertThat(jobs.await(next, PATIENCE).as(Integer.class)).isEqualTo(3);
   }
 
   @Test

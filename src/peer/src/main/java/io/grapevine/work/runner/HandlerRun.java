@@ -6,6 +6,7 @@ import io.grapevine.coordination.JobRunner.RunListener;
 import io.grapevine.job.Client;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
+import io.grapevine.job.FailureCode;
 import io.grapevine.job.Progress;
 import io.grapevine.job.TraceParent;
 import io.grapevine.job.WorkType;
@@ -40,7 +41,7 @@ final class HandlerRun {
   private final RunListener listener;
   private final ScheduledExecutorService timer;
   private final long progressIntervalNanos;
-  private final long limitNanos;
+  private final Duration limit;
   private final long startedNanos = System.nanoTime();
   private final CountDownLatch reported = new CountDownLatch(1);
   private volatile Optional<TraceParent> trace = Optional.empty();
@@ -49,11 +50,6 @@ final class HandlerRun {
   private @Nullable Thread working;
   private @Nullable RunResult stopReason;
   private boolean over;
-
-  /**
-   * Whether the run was stopped only by a timeout, in which case a late result is still accepted.
-   */
-  private boolean isOverdue;
 
   private boolean hasReturned;
   private int latestPercent;
@@ -69,7 +65,7 @@ final class HandlerRun {
     this.type = start.type();
     this.payload = start.payload();
     this.submitter = start.submitter();
-    this.limitNanos = TimeUnit.NANOSECONDS.convert(start.limit());
+    this.limit = start.limit();
     this.listener = listener;
     this.timer = timer;
     this.progressIntervalNanos = TimeUnit.NANOSECONDS.convert(config.progressInterval());
@@ -101,7 +97,7 @@ final class HandlerRun {
   }
 
   Duration timeLeft() {
-    return Duration.ofNanos(Math.max(0, limitNanos - elapsed().toNanos()));
+    return Duration.ofNanos(Math.max(0, TimeUnit.NANOSECONDS.convert(limit) - elapsed().toNanos()));
   }
 
   Duration elapsed() {
@@ -141,7 +137,6 @@ final class HandlerRun {
    * @param reason the result that is reported in place of what the handler returns
    */
   synchronized boolean stop(RunResult reason) {
-    isOverdue = false;
     if (isCancelled()) {
       return false;
     }
@@ -152,27 +147,38 @@ final class HandlerRun {
     return true;
   }
 
-  /** Like {@link #stop}, but the run still succeeds if the handler then returns normally. */
-  synchronized boolean timeOut(RunResult reason) {
-    boolean isFirst = !hasReturned && !isCancelled() && stop(reason);
-    isOverdue |= isFirst;
-    return isFirst;
+  /**
+   * Like {@link #stop}, unless the handler has returned in time. Saving its result does not count
+   * towards the timeout.
+   */
+  synchronized boolean timeOut() {
+    Failure reason =
+        Failure.transientFailure(
+            FailureCode.DEADLINE_EXCEEDED, "the run did not finish within " + limit);
+    return !hasReturned && stop(new RunResult.Failed(reason));
   }
 
   /**
-   * Called on the handler's thread after it returns. If the handler ignored its timeout interrupt,
-   * this clears the interrupt so that the result can be saved.
+   * Called on the handler's thread after it returns normally. A handler that watches {@link
+   * #timeLeft} can give up before the timer fires, so this checks the time too.
+   *
+   * @throws InterruptedException if the run was stopped first. The handler may then have returned
+   *     partial work, so its result is discarded
    */
-  synchronized void returned() {
+  synchronized void returned() throws InterruptedException {
+    if (timeLeft().isZero()) {
+      var _ = timeOut();
+    }
     hasReturned = true;
-    if (isOverdue) {
+    if (isCancelled()) {
       Thread.interrupted();
+      throw new InterruptedException();
     }
   }
 
   /** Notifies the client if the handler is still running after its timeout. */
   synchronized void reportIfOverdue() {
-    if (isOverdue && !over) {
+    if (!over) {
       report(
           new Progress(
               latestPercent,
@@ -230,9 +236,7 @@ final class HandlerRun {
         && own.stackTrace() != null) {
       return new RunResult.Failed(reason.with(own.stackTrace()));
     }
-    return stopReason == null || (isOverdue && byHandler instanceof RunResult.Completed)
-        ? byHandler
-        : stopReason;
+    return requireNonNullElse(stopReason, byHandler);
   }
 
   /** Waits until the run's result has been reported. Returns false on timeout. */

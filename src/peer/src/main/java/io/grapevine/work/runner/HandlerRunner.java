@@ -196,22 +196,18 @@ public final class HandlerRunner implements JobRunner {
   @Override
   public void start(StartRun start, RunListener listener) {
     Assignment assignment = start.assignment();
-    Duration limit = start.limit();
     HandlerRun run = new HandlerRun(start, listener, timer, config);
     if (runs.putIfAbsent(assignment, run) != null) {
       throw new IllegalStateException(assignment + " is already running");
     }
-    run.schedule(() -> timeOut(run, limit), limit);
+    run.schedule(() -> timeOut(run), start.limit());
     boolean needsNew =
         closed || catalog.handler(run.type()).map(WorkHandler::needsNewThread).orElse(true);
     (needsNew ? threads : reusedThreads).execute(() -> carryOut(run));
   }
 
-  private void timeOut(HandlerRun run, Duration limit) {
-    Failure reason =
-        Failure.transientFailure(
-            FailureCode.DEADLINE_EXCEEDED, "the run did not finish within " + limit);
-    if (run.timeOut(new RunResult.Failed(reason))) {
+  private void timeOut(HandlerRun run) {
+    if (run.timeOut()) {
       run.schedule(run::reportIfOverdue, OVERDUE);
       run.schedule(() -> countAsStuck(run), config.stopGrace());
     }
@@ -352,7 +348,7 @@ public final class HandlerRunner implements JobRunner {
       }
       return new RunResult.Failed(failure.failure());
     } catch (InterruptedException interrupt) {
-      return failed("the handler interrupted itself");
+      return failed(run.isCancelled() ? "the run was stopped" : "the handler interrupted itself");
     } catch (Throwable crash) {
       crashes.write(run.type(), run.assignment(), crash);
       String error = crash.toString().replaceAll("\\R\tat .*", "");

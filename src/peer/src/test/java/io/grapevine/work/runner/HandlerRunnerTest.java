@@ -52,6 +52,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("slow")
@@ -554,12 +555,49 @@ class HandlerRunnerTest {
   }
 
   @Test
-  void overdueHandlerThatReturnsHasSucceeded() throws Exception {
+  void overdueHandlerThatReturnsHasTimedOut() throws Exception {
     assertThat(overdue().stuckThreads()).isOne();
 
     release.countDown();
 
-    assertThat(heard.awaitDone().result().size()).isEqualTo(Bytes.MAX_PIECE + 1);
+    assertThat(heard.awaitFailure().code()).isEqualTo(FailureCode.DEADLINE_EXCEEDED);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"timeout, DEADLINE_EXCEEDED", "cancellation, CANCELLED", "shutdown, WORK_FAILED"})
+  void handlerThatSwallowsItsInterruptFails(String stop, FailureCode code) throws Exception {
+    HandlerRunner runner =
+        runner(
+            _ -> {
+              try {
+                return blockHeedingInterrupts();
+              } catch (InterruptedException stopped) {
+                Thread.currentThread().interrupt();
+                return ofSize(1);
+              }
+            });
+    start(runner, FIRST, stop.equals("timeout") ? Duration.ofSeconds(1) : LONG);
+    if (!stop.equals("timeout")) {
+      entered.await();
+      Runnable action = stop.equals("shutdown") ? runner::close : () -> runner.stop(FIRST);
+      action.run();
+    }
+
+    assertThat(heard.awaitFailure().code()).isEqualTo(code);
+  }
+
+  @Test
+  void handlerThatWorksUntilNoTimeIsLeftHasTimedOut() throws Exception {
+    TestHandler.Work work =
+        job -> {
+          while (job.timeLeft().isPositive()) {
+            Thread.onSpinWait();
+          }
+          return ofSize(1);
+        };
+    start(runner(work), FIRST, Duration.ofMillis(200));
+
+    assertThat(heard.awaitFailure().code()).isEqualTo(FailureCode.DEADLINE_EXCEEDED);
   }
 
   @Test
