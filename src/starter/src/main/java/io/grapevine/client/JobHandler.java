@@ -38,8 +38,8 @@ public @interface JobHandler {
    * scheduled method takes no payload. {@code "-"} disables the schedule. Placeholders such as
    * {@code ${report.cron}} are resolved here and in the string attributes below.
    *
-   * <p>The schedule fires only on a requester. A worker-only application runs the jobs, and logs at
-   * startup how to create the schedule.
+   * <p>The schedule fires only on a requester. A worker-only application refuses to start unless
+   * the schedule is disabled.
    */
   String cron() default "";
 

@@ -78,7 +78,7 @@ class EmbeddedConfiguration {
     templates.forEach(_ -> {});
     try {
       return new EmbeddedDefaults(
-          environment, dataSource.getIfUnique(), qualified.getIfAvailable());
+          environment, dataSource.getIfUnique(), qualified.getIfAvailable(), dataSource);
     } catch (IOException unwritable) {
       throw new StartupException(
           "Grapevine cannot create its data directory: %s. Set grapevine.identity.key-file to a file in a writable directory."
@@ -187,14 +187,16 @@ class EmbeddedConfiguration {
       HandlerCatalog catalog,
       Persistence persistence,
       ApplicationContext context) {
-    return factory.isRequester()
-        ? new HandlerWatch(
-            peer,
-            newClient(context, context.getEnvironment()),
-            catalog,
-            persistence.network(),
-            context.getBean(ApplicationLifecycle.class))
-        : null;
+    if (!factory.isRequester()) {
+      HandlerWatch.requireNoSchedules(catalog);
+      return null;
+    }
+    return new HandlerWatch(
+        peer,
+        newClient(context, context.getEnvironment()),
+        catalog,
+        persistence.network(),
+        context.getBean(ApplicationLifecycle.class));
   }
 
   @Bean

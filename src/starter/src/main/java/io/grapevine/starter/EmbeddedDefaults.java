@@ -24,11 +24,10 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
@@ -42,8 +41,6 @@ import org.springframework.util.FileSystemUtils;
  * database if that is PostgreSQL.
  */
 final class EmbeddedDefaults implements Closeable {
-  private static final Logger LOG = LoggerFactory.getLogger(EmbeddedDefaults.class);
-
   /**
    * Queries the application's schema. Falls back to the search path if the schema does not exist
    * yet, or if the current schema is the store's own, which happens when the database user is named
@@ -53,6 +50,9 @@ final class EmbeddedDefaults implements Closeable {
       "SELECT coalesce(nullif(current_schema(), 'grapevine'),"
           + " btrim(split_part(replace(current_setting('search_path'), '\"$user\",', ''), ',', 1),"
           + " ' \"'))";
+
+  /** Matches the URLs of in-memory databases in H2, HSQLDB, Derby and SQLite. */
+  private static final Pattern IN_MEMORY = Pattern.compile(":mem(ory)?:|[?&]mode=memory");
 
   private static final String STORE = "grapevine.storage.url";
   private static final String IDENTITY = "grapevine.identity.key-file";
@@ -65,6 +65,7 @@ final class EmbeddedDefaults implements Closeable {
   private static final int DEFAULT_POOL_SIZE = 10;
   private static final int MAX_SLOTS = 16;
 
+  private static final String SQLITE_FILE = "grapevine.db";
   private static final Path DATA = Path.of("grapevine-data");
 
   /** The lock files held by the application contexts in this process. */
@@ -73,6 +74,7 @@ final class EmbeddedDefaults implements Closeable {
   private final Map<String, Object> values = new HashMap<>();
   private final boolean isTest;
   private final Path sqliteFile;
+  private final boolean hasStoreForJobs;
   private final boolean isStoreInApplicationDatabase;
   private final @Nullable DataSource storePool;
   private boolean hasFolder = true;
@@ -84,9 +86,13 @@ final class EmbeddedDefaults implements Closeable {
   /**
    * @param dataSource the application's data source; null if it has none, or no primary one
    * @param qualified the {@code @GrapevineDataSource}; null if there is none
+   * @param all all data sources of the application, which count only if none is the primary one
    */
   EmbeddedDefaults(
-      Environment environment, @Nullable DataSource dataSource, @Nullable DataSource qualified)
+      Environment environment,
+      @Nullable DataSource dataSource,
+      @Nullable DataSource qualified,
+      Iterable<DataSource> all)
       throws IOException, SQLException {
     Binder settings = Binder.get(environment);
     isTest = settings.bind("grapevine.test", Boolean.class).orElse(false);
@@ -119,15 +125,10 @@ final class EmbeddedDefaults implements Closeable {
         values.put("grapevine.roles", "worker");
       }
     }
-    if (store == null && !isShared && dataSource != null && isDurable(dataSource)) {
-      LOG.warn(
-          "Jobs are kept in a local file in {} rather than in the application's database, so they"
-              + " are lost if this disk is lost. Put that folder on a persistent volume and set"
-              + " grapevine.storage.url to the file, or set it to a PostgreSQL database.",
-          identity.toAbsolutePath().getParent());
-    }
+    hasStoreForJobs =
+        store != null || isShared || !isAnyDurable(dataSource == null ? all : List.of(dataSource));
     values.put(IDENTITY, identity.toString());
-    sqliteFile = identity.resolveSibling("grapevine.db");
+    sqliteFile = identity.resolveSibling(SQLITE_FILE);
     values.putIfAbsent(STORE, "jdbc:sqlite:" + sqliteFile);
     values.put(
         "grapevine.network.listen", isShared ? "/ip4/0.0.0.0/tcp/0" : "/ip4/127.0.0.1/tcp/0");
@@ -205,9 +206,41 @@ final class EmbeddedDefaults implements Closeable {
     }
   }
 
-  /** The SQLite file that is used if no other store is configured. */
-  Path sqliteFile() {
-    return sqliteFile;
+  /**
+   * Returns the SQLite files in which earlier starts may have kept jobs. That includes the
+   * directories of other instances, since fewer instances may start than before.
+   */
+  List<Path> sqliteFiles() {
+    Stream<Path> numbered =
+        Stream.iterate(1, number -> number + 1)
+            .map(number -> DATA.resolve(String.valueOf(number)))
+            .takeWhile(Files::isDirectory)
+            .map(folder -> folder.resolve(SQLITE_FILE));
+    // Without a writable directory, the file of an earlier start may still be on a read-only
+    // volume.
+    return sqliteFile.startsWith(DATA) || !hasFolder
+        ? Stream.concat(Stream.of(sqliteFile), numbered).distinct().toList()
+        : List.of(sqliteFile);
+  }
+
+  /**
+   * Whether this application can keep jobs. It cannot if its own data is durable while its store is
+   * a local file that was never chosen, because a new container would lose committed jobs.
+   */
+  boolean hasStoreForJobs() {
+    return hasStoreForJobs;
+  }
+
+  void requireStoreForJobs() {
+    if (!hasStoreForJobs) {
+      throw new StartupException(
+          "Grapevine cannot keep jobs in the application's database, because the application has no"
+              + " primary DataSource on PostgreSQL. A local file would lose them with its disk, as"
+              + " in a new container. Set grapevine.storage.url to a PostgreSQL database, or to an"
+              + " SQLite file on a persistent disk. The jobs of earlier starts, if there are any,"
+              + " are in jdbc:sqlite:"
+              + sqliteFile.toAbsolutePath());
+    }
   }
 
   /** Whether the identity is stored in a file. If not, a new one is generated at every startup. */
@@ -248,8 +281,15 @@ final class EmbeddedDefaults implements Closeable {
     }
   }
 
-  private static boolean isDurable(DataSource dataSource) throws SQLException {
-    return !databaseOf(dataSource).matches(".*:mem(ory)?:.*");
+  private static boolean isAnyDurable(Iterable<DataSource> dataSources) throws SQLException {
+    for (DataSource dataSource : dataSources) {
+      try (Connection connection = dataSource.getConnection()) {
+        if (!IN_MEMORY.matcher(String.valueOf(connection.getMetaData().getURL())).find()) {
+          return true;
+        }
+      }
+    }
+    return false;
   }
 
   /**

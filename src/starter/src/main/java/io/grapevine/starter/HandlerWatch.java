@@ -70,13 +70,29 @@ final class HandlerWatch implements SmartInitializingSingleton, AutoCloseable {
     peer.schedules().setFiresAnnotated(false);
   }
 
-  @Override
-  public void afterSingletonsInstantiated() {
+  /** Throws if a handler of a worker-only application has a schedule, which would never fire. */
+  static void requireNoSchedules(HandlerCatalog handlers) {
+    Set<String> scheduled = schedulesOf(handlers).keySet();
+    if (!scheduled.isEmpty()) {
+      throw new StartupException(
+          "This application is only a worker, so the schedules of these handlers would never fire: %s. Remove their cron or every, or set it to \"-\" here, for example through a placeholder. Then create each schedule at a requester, unless a requester has the same handler."
+              .formatted(String.join(", ", scheduled)));
+    }
+  }
+
+  private static Map<String, Recurrence> schedulesOf(HandlerCatalog handlers) {
+    Map<String, Recurrence> schedules = new TreeMap<>();
     for (WorkType type : handlers.concurrency().keySet()) {
       if (handlers.handler(type).orElseThrow() instanceof MethodHandler method) {
-        method.schedule().ifPresent(recurrence -> declared.put(type.name(), recurrence));
+        method.schedule().ifPresent(recurrence -> schedules.put(type.name(), recurrence));
       }
     }
+    return schedules;
+  }
+
+  @Override
+  public void afterSingletonsInstantiated() {
+    declared.putAll(schedulesOf(handlers));
     store.declare(
         peer.peerId(),
         declared.entrySet().stream().map(it -> declaration(it.getKey(), it.getValue())).toList());

@@ -22,12 +22,11 @@ import io.grapevine.starter.settings.NetworkAccessProperties;
 import io.grapevine.starter.settings.NetworkProperties;
 import io.grapevine.starter.settings.OutboxProperties;
 import io.grapevine.starter.settings.PeerProperties;
+import io.grapevine.starter.settings.Role;
 import io.grapevine.starter.settings.StorageProperties;
 import io.grapevine.starter.settings.WorkerProperties;
 import io.grapevine.storage.sql.Database;
-import io.grapevine.storage.sql.SqliteFile;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -108,7 +107,11 @@ public class PeerAutoConfiguration {
       JobProperties jobs,
       List<ModuleTables> modules,
       IdentityProperties identity,
+      PeerProperties own,
       @Nullable EmbeddedDefaults embedded) {
+    if (embedded != null && own.roles().contains(Role.REQUESTER)) {
+      embedded.requireStoreForJobs();
+    }
     // Spool files in the data directory if there is one, since /tmp is often an in-memory tmpfs.
     Path folder =
         embedded != null && !embedded.hasFolder()
@@ -121,11 +124,11 @@ public class PeerAutoConfiguration {
       if (embedded != null && properties.schema() == null) {
         embedded.requireOwnStore(persistence.network());
       }
-      Path file =
-          embedded == null ? Path.of(StorageProperties.DEFAULT_FILE) : embedded.sqliteFile();
-      if (persistence.isShared() && Files.exists(file) && Database.hasSqlite()) {
-        SqliteFile.warnIfLeftBehind(file.toAbsolutePath());
-      }
+      List<Path> files =
+          embedded == null
+              ? List.of(Path.of(StorageProperties.DEFAULT_FILE))
+              : embedded.sqliteFiles();
+      files.forEach(persistence::requireNoWorkLeftIn);
       return persistence;
     } catch (RuntimeException foreign) {
       persistence.close();

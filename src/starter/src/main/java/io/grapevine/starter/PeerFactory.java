@@ -85,6 +85,7 @@ final class PeerFactory {
   private final HandlerCatalog catalog;
   private final List<PeerExtension> extensions;
   private final boolean isEmbedded;
+  private final boolean hasStoreForJobs;
 
   private final LoadProbe probe = new MachineLoad();
 
@@ -112,6 +113,7 @@ final class PeerFactory {
       List<PeerExtension> extensions,
       @Nullable EmbeddedDefaults embedded) {
     this.isEmbedded = embedded != null;
+    this.hasStoreForJobs = embedded == null || embedded.hasStoreForJobs();
     this.peer = peer;
     this.network = network;
     this.access = access;
@@ -281,7 +283,8 @@ final class PeerFactory {
    * application.
    */
   boolean isRequester() {
-    return (isEmbedded && membership.isInstance()) || peer.roles().contains(Role.REQUESTER);
+    return (isEmbedded && membership.isInstance() && hasStoreForJobs)
+        || peer.roles().contains(Role.REQUESTER);
   }
 
   /** Returns the types that the worker's settings can select, each with its concurrency. */

@@ -8,6 +8,7 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.PeerPermissions;
 import io.grapevine.network.wire.OutcomeCodec;
 import io.grapevine.starter.settings.JobProperties;
+import io.grapevine.starter.settings.StartupException;
 import io.grapevine.starter.settings.StorageProperties;
 import io.grapevine.storage.JobStoreConfig;
 import io.grapevine.storage.backend.SqlBackend;
@@ -18,8 +19,10 @@ import io.grapevine.storage.results.SqlResultStore;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.Dialect;
+import io.grapevine.storage.sql.SqliteFile;
 import io.grapevine.storage.sql.StoreException;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
@@ -101,6 +104,34 @@ record Persistence(Database database, JobStoreConfig jobsKept, int outcomesKept)
       if (!Thread.currentThread().isInterrupted()) {
         Runtime.getRuntime().removeShutdownHook(hook);
       }
+    }
+  }
+
+  /**
+   * Refuses a start on PostgreSQL while the SQLite file of earlier starts still has work, since
+   * nothing would run that work.
+   *
+   * @throws StartupException if the file has work, or cannot be checked
+   */
+  void requireNoWorkLeftIn(Path sqliteFile) {
+    // The length of a missing file is 0 too.
+    if (!isShared() || sqliteFile.toFile().length() == 0) {
+      return;
+    }
+    Path file = sqliteFile.toAbsolutePath();
+    String problem;
+    try {
+      problem =
+          Database.hasSqlite()
+              ? SqliteFile.pendingWork(file).map("still has work (%s)"::formatted).orElse(null)
+              : "cannot be checked for unfinished work without the SQLite driver";
+    } catch (SQLException | StoreException unreadable) {
+      problem = "cannot be checked for unfinished work (%s)".formatted(unreadable.getMessage());
+    }
+    if (problem != null) {
+      throw new StartupException(
+          "The store is now PostgreSQL, but the SQLite file %s %s. Nothing is copied from it. Start with grapevine.storage.url=jdbc:sqlite:%1$s, let its jobs finish and delete its schedules. To give up that work instead, move the file away, together with its -wal and -shm files."
+              .formatted(file, problem));
     }
   }
 

@@ -11,15 +11,12 @@ import ch.qos.logback.core.read.ListAppender;
 import io.grapevine.client.JobClient;
 import io.grapevine.client.JobHandler;
 import io.grapevine.client.JobId;
-import io.grapevine.starter.TestApplications.WithDatabase;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.LoggerFactory;
 
@@ -79,20 +76,6 @@ class ApplicationLogTest {
         .singleElement()
         .asString()
         .startsWith("[WARN] 2 jobs of type misspelt");
-  }
-
-  @Test
-  void localFileCausesAWarningOnlyBesideADurableDatabase(@TempDir Path data) {
-    applications
-        .start(TestApplications.instance(data, TestApplications.freshH2Url()), WithDatabase.class)
-        .close();
-    assertThat(linesWith("local file")).isEmpty();
-
-    applications
-        .start(
-            TestApplications.instance(data, "jdbc:h2:" + data.resolve("shop")), WithDatabase.class)
-        .close();
-    assertThat(linesWith("local file")).singleElement().asString().startsWith("[WARN]");
   }
 
   private JobClient client() {

@@ -16,6 +16,7 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.Optional;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -188,35 +189,28 @@ public final class SqliteFile {
   }
 
   /**
-   * Logs a warning if a previously used SQLite file still contains unfinished jobs or schedules.
+   * Describes the unfinished jobs and the schedules in a store, or returns empty if it has none.
+   * Schedules of annotated methods do not count, because the code declares them again in any store.
    * The file is opened read-only.
+   *
+   * @throws SQLException if the file is not a readable store
    */
-  public static void warnIfLeftBehind(Path file) {
+  public static Optional<String> pendingWork(Path file) throws SQLException {
     String count =
-        "SELECT count(*) AS job_count, (SELECT count(*) FROM main.schedules) AS schedule_count"
-            + " FROM main.jobs WHERE outcome IS NULL AND parent IS NULL";
+        "SELECT count(*) AS job_count, (SELECT count(*) FROM main.schedules WHERE origin <>"
+            + " 'ANNOTATION') AS schedule_count FROM main.jobs WHERE outcome IS NULL AND parent IS"
+            + " NULL";
     SQLiteConfig config = new SQLiteConfig();
     config.setReadOnly(true);
-    try {
-      loadLibrary(file);
-      try (Connection connection = source(file, config).getConnection();
-          Statement statement = connection.createStatement();
-          ResultSet row = statement.executeQuery(count)) {
-        if (row.next() && row.getLong("job_count") + row.getLong("schedule_count") > 0) {
-          LOG.warn(
-              "The SQLite file {} still has work that will not run on PostgreSQL (unfinished jobs:"
-                  + " {}, schedules: {}). Start a peer on that file to finish the work, or submit"
-                  + " the work again and delete the file.",
-              file,
-              row.getLong("job_count"),
-              row.getLong("schedule_count"));
-        }
-      }
-    } catch (SQLException | StoreException unreadable) {
-      LOG.warn(
-          "The SQLite file {} cannot be checked for unfinished jobs: {}",
-          file,
-          unreadable.getMessage());
+    loadLibrary(file);
+    try (Connection connection = source(file, config).getConnection();
+        Statement statement = connection.createStatement();
+        ResultSet row = statement.executeQuery(count)) {
+      long jobs = row.next() ? row.getLong("job_count") : 0;
+      long schedules = row.getLong("schedule_count");
+      return jobs + schedules == 0
+          ? Optional.empty()
+          : Optional.of("unfinished jobs: %s, schedules: %s".formatted(jobs, schedules));
     }
   }
 

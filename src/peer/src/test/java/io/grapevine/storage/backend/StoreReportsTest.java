@@ -9,7 +9,6 @@ import io.grapevine.storage.jobs.SqlJobStore;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.SqliteFile;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -20,35 +19,24 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
-/** What a store writes to the log about work that does not run. */
+/** What a store reports about work that does not run. */
 @Tag("slow")
 @ExtendWith(OutputCaptureExtension.class)
 class StoreReportsTest {
   @Test
-  void fileThatIsLeftBehindIsReportedOnlyWithWorkAndStaysUnchanged(
-      @TempDir Path folder, CapturedOutput log) throws IOException {
+  void pendingWorkIsCountedWithoutChangingTheFile(@TempDir Path folder) throws Exception {
     Path file = folder.resolve("store.db");
     try (Database database = Database.open(DatabaseConfig.of("jdbc:sqlite:" + file));
         SqlJobStore store = open(database)) {
       store.admit(StoredJobs.submitted(1), null, null).join();
       store.append(StoredJobs.refused(1), null).join();
-      SqliteFile.warnIfLeftBehind(file);
-      assertThat(log).doesNotContain("The SQLite file");
+      assertThat(SqliteFile.pendingWork(file)).isEmpty();
       store.enqueue(StoredJobs.submitted(2), null).join();
     }
     byte[] before = Files.readAllBytes(file);
 
-    SqliteFile.warnIfLeftBehind(file);
-
-    assertThat(log).contains("unfinished jobs: 1, schedules: 0");
+    assertThat(SqliteFile.pendingWork(file)).contains("unfinished jobs: 1, schedules: 0");
     assertThat(file).hasBinaryContent(before);
-  }
-
-  @Test
-  void damagedFileThatIsLeftBehindOnlyCausesAWarning(@TempDir Path folder, CapturedOutput log)
-      throws IOException {
-    SqliteFile.warnIfLeftBehind(Files.writeString(folder.resolve("store.db"), "no database"));
-    assertThat(log).contains("cannot be checked");
   }
 
   @Test
