@@ -1,6 +1,8 @@
 package io.grapevine.storage.sql;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNullElse;
+import static org.springframework.util.DigestUtils.md5Digest;
 
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.loop.PeriodicTask;
@@ -17,6 +19,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -192,7 +195,8 @@ final class Bucket implements AutoCloseable {
 
   /**
    * Creates the S3 client. Many S3-compatible servers support neither chunked uploads nor
-   * virtual-hosted-style bucket addressing.
+   * virtual-hosted-style bucket addressing, and some reject the SDK's own checksums. Writes carry
+   * {@code Content-MD5} instead, because a bucket with Object Lock requires a checksum.
    */
   private static S3Client client(@Nullable String endpoint) {
     S3ClientBuilder client =
@@ -256,8 +260,26 @@ final class Bucket implements AutoCloseable {
     if (hasFiles.getAsBoolean()) {
       requireMarker();
     }
-    client.putObject(it -> it.bucket(name).key(prefix + MARKER), RequestBody.fromString(MARKER));
-    client.deleteObject(it -> it.bucket(name).key(prefix + "absent"));
+    byte[] marker = MARKER.getBytes(UTF_8);
+    client.putObject(
+        it -> it.bucket(name).key(prefix + MARKER).contentMD5(base64(md5Digest(marker))),
+        RequestBody.fromBytes(marker));
+    // Reading an object that exists can need further permissions, such as kms:Decrypt.
+    requireMarker();
+    deleteObject(prefix + "absent");
+  }
+
+  private static String base64(byte[] bytes) {
+    return Base64.getEncoder().encodeToString(bytes);
+  }
+
+  /** Deletes an object if it exists. Google Cloud Storage answers 404 if it does not. */
+  private void deleteObject(String key) {
+    try {
+      client.deleteObject(it -> it.bucket(name).key(key));
+    } catch (NoSuchKeyException _) {
+      // The object was never written, or an earlier attempt has deleted it.
+    }
   }
 
   private void requireMarker() {
@@ -431,10 +453,12 @@ final class Bucket implements AutoCloseable {
     writes.acquireUninterruptibly();
     try {
       requireWorking();
+      String checksum = base64(md5Digest(object.stream()));
       client.putObject(
           it ->
               it.bucket(name)
                   .key(key(copy, first))
+                  .contentMD5(checksum)
                   .overrideConfiguration(call -> call.apiCallTimeout(WRITE_TIMEOUT)),
           RequestBody.fromContentProvider(object::stream, length, "application/octet-stream"));
       unexplained = null;
@@ -547,8 +571,7 @@ final class Bucket implements AutoCloseable {
 
     try {
       for (int first = 0; first < SqlBlobs.partsOf(size); first += PARTS_PER_OBJECT) {
-        String key = key(copy, first);
-        client.deleteObject(it -> it.bucket(name).key(key));
+        deleteObject(key(copy, first));
       }
       return true;
     } catch (SdkException failed) {

@@ -47,6 +47,7 @@ class BucketTest {
     server.start();
     bucket = new Bucket(url(), "own", () -> false);
     bucket.start(false);
+    probes.set(0);
   }
 
   @AfterEach
