@@ -187,7 +187,7 @@ public final class Database implements AutoCloseable {
 
   /** Whether a URL names a PostgreSQL database, as a JDBC URL or as {@code postgres://...}. */
   public static boolean isPostgres(String url) {
-    return Postgres.isUrl(url);
+    return PostgresUrl.matches(url);
   }
 
   /**
@@ -222,7 +222,7 @@ public final class Database implements AutoCloseable {
    * peers lack the privilege to create tables.
    */
   public static String schemaScript(String schema, List<String> modules) {
-    String checked = Postgres.schema(DatabaseConfig.of(Postgres.URL).inSchema(schema));
+    String checked = Postgres.schema(DatabaseConfig.of(PostgresUrl.JDBC).inSchema(schema));
     return new Migrations(new SqlParser(Dialect.POSTGRESQL, checked), "")
         .script(modules, Database.class.getClassLoader());
   }

@@ -331,8 +331,9 @@ public final class GroupWriter implements AutoCloseable {
       try {
         commit(group);
         return;
-      } catch (SQLException broken) {
+      } catch (SQLException reported) {
         rollBack();
+        SQLException broken = isUnlabelledOutage(reported) ? Postgres.asOutage(reported) : reported;
         FailureKind kind = dialect.classify(broken);
         if (kind == FailureKind.UNAVAILABLE) {
           disconnect();
@@ -361,6 +362,16 @@ public final class GroupWriter implements AutoCloseable {
         throw new StoreException("this process ran out of memory during a write", exhausted);
       }
     }
+  }
+
+  /**
+   * Returns whether a failure looks like a refused statement, although there is no connection: it
+   * could not be opened, or it did not survive the rollback.
+   */
+  private boolean isUnlabelledOutage(SQLException failure) {
+    return batch == null
+        && dialect == Dialect.POSTGRESQL
+        && dialect.classify(failure) == FailureKind.REFUSED;
   }
 
   private void commit(List<Waiting> group) throws SQLException {

@@ -1,22 +1,17 @@
 package io.grapevine.storage.sql;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
-import java.net.URLDecoder;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Arrays;
-import java.util.List;
-import java.util.Map;
 import java.util.StringJoiner;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
 import org.postgresql.PGConnection;
-import org.postgresql.PGProperty;
 import org.postgresql.ds.PGSimpleDataSource;
 import org.postgresql.util.PSQLException;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
@@ -26,7 +21,6 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
  * override. No startup parameters or session state are used, so connection poolers are supported.
  */
 final class Postgres {
-  static final String URL = "jdbc:postgresql:";
   private static final int DEFAULT_PORT = 5432;
   private static final int CONNECT_SECONDS = 5;
   private static final int LOGIN_SECONDS = 30;
@@ -38,8 +32,12 @@ final class Postgres {
   private static final int MIGRATION_SECONDS = 3_600;
 
   /**
-   * The first statement of each writer transaction. The settings are transaction-local, because a
+   * The first statements of each writer transaction. The settings are transaction-local, because a
    * pooler does not preserve session state.
+   *
+   * <p>The store's locks need READ COMMITTED, so that a statement sees what the previous holder of
+   * a lock has committed. An asynchronous commit could lose an accepted job in a crash. The other
+   * values of {@code synchronous_commit} all flush to disk, so the operator's choice is kept.
    *
    * <p>The timeouts abort a frozen peer's transaction, so that other peers can take over its jobs.
    * Sequential scans are disabled because queue tables can grow from empty to large within seconds,
@@ -47,122 +45,37 @@ final class Postgres {
    * matching rows before a LIMIT applies.
    */
   static final String BEGIN =
-      "SELECT set_config('lock_timeout', :lock_timeout, true), set_config('statement_timeout',"
-          + " '14s', true), set_config('idle_in_transaction_session_timeout', '5s', true),"
-          + " set_config('enable_seqscan', 'off', true), set_config('enable_bitmapscan', 'off',"
-          + " true), set_config('jit', 'off', true)";
+      """
+      SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
+      SELECT set_config('synchronous_commit',
+          coalesce(nullif(current_setting('synchronous_commit'), 'off'), 'on'), true),
+        set_config('lock_timeout', :lock_timeout, true),
+        set_config('statement_timeout', '14s', true),
+        set_config('idle_in_transaction_session_timeout', '5s', true),
+        set_config('enable_seqscan', 'off', true), set_config('enable_bitmapscan', 'off', true),
+        set_config('jit', 'off', true)\
+      """;
+
+  /**
+   * Matches the SQLSTATEs of a refused connection that waiting does not fix: a wrong login or
+   * database, a missing privilege, or an invalid option.
+   */
+  private static final String WRONG_SETTINGS = "08004|(22|28|3D|42)...";
 
   private static final Pattern SCHEMA_NAME = Pattern.compile("[a-z_][a-z0-9_]{0,62}");
 
-  /**
-   * Matches a JDBC URL without its parameters. The pattern rejects URLs with embedded credentials.
-   */
-  private static final Pattern ADDRESS =
-      Pattern.compile(URL + "(//(([\\w.-]+|\\[[\\w:.%]+])(:\\d+)?,?)*+/)?[^/:;=&@\\s]*");
-
-  /**
-   * Matches libpq's connection URI (PostgreSQL manual, section 32.1.1.2). A slash or a question
-   * mark in the password must be percent-encoded. Otherwise a part of the password would be taken
-   * for the server's address, which messages show, so no {@code @} may follow that address.
-   */
-  private static final Pattern LIBPQ_URI =
-      Pattern.compile(
-          "postgres(?:ql)?://(?:(?<user>[^:/?]*)(?::(?<password>[^/?]*))?@)?"
-              + "(?<hosts>[^/?@]+)(?:/(?<database>[^?@]*))?(?:\\?(?<parameters>[^@]*))?");
-
-  /** The parameters that libpq and the JDBC driver name differently. */
-  private static final Map<String, String> LIBPQ_NAMES =
-      Map.of("channel_binding", "channelBinding", "connect_timeout", "connectTimeout");
-
   private Postgres() {}
 
-  static boolean isUrl(String url) {
-    return url.startsWith(URL) || url.startsWith("postgres://") || url.startsWith("postgresql://");
-  }
-
-  /** Converts a libpq URI, as hosting providers give it, to a JDBC URL. */
-  private static String toJdbc(String url) {
-    // A plus sign is a space only in a JDBC URL.
-    Matcher uri = LIBPQ_URI.matcher(url.replace("+", "%2B"));
-    if (!uri.matches()) {
-      throw new IllegalArgumentException();
-    }
-    StringBuilder jdbc = new StringBuilder(URL + "//" + uri.group("hosts") + "/");
-    jdbc.append(requireNonNullElse(uri.group("database"), "")).append('?');
-    for (String name : List.of("user", "password")) {
-      if (uri.group(name) != null) {
-        jdbc.append(name).append('=').append(uri.group(name).replace("&", "%26")).append('&');
-      }
-    }
-    return jdbc + requireNonNullElse(uri.group("parameters"), "");
-  }
-
-  /**
-   * Parses the URL. The parameters are set individually, because the driver logs URLs that it
-   * cannot parse, which could leak the password.
-   */
   private static PGSimpleDataSource parse(DatabaseConfig config) {
     PGSimpleDataSource source = new PGSimpleDataSource();
-    try {
-      String url = config.url().startsWith(URL) ? config.url() : toJdbc(config.url());
-      String[] parts = url.split("\\?", 2);
-      if (!ADDRESS.matcher(parts[0]).matches()) {
-        throw new IllegalArgumentException();
-      }
-      source.setURL(parts[0]);
-      source.setConnectTimeout(CONNECT_SECONDS);
-      source.setLoginTimeout(LOGIN_SECONDS);
-      source.setSslResponseTimeout(LOGIN_SECONDS * 1_000);
-      source.setSocketTimeout(SOCKET_TIMEOUT_SECONDS);
-      for (String parameter : (parts.length == 1 ? "" : parts[1]).split("&", -1)) {
-        String[] pair = parameter.split("=", 2);
-        PGProperty property = PGProperty.forName(LIBPQ_NAMES.getOrDefault(pair[0], pair[0]));
-        String value = pair.length == 1 ? "" : URLDecoder.decode(pair[1], UTF_8);
-        // If the URL uses a wrong parameter separator, the password ends up in another parameter's
-        // value, which error messages may quote.
-        if (property != PGProperty.PASSWORD && value.contains("password=")) {
-          throw new IllegalArgumentException();
-        }
-        if (isIneffectiveTlsParameter(pair[0], value)) {
-          throw ineffectiveTls();
-        }
-        if (property != null) {
-          source.setProperty(property, value);
-        }
-      }
-    } catch (IllegalArgumentException _) {
-      throw new StoreException(
-          "grapevine.storage.url is not a valid PostgreSQL URL, such as"
-              + " jdbc:postgresql://host:5432/grapevine or postgres://user:password@host/grapevine."
-              + " Percent-encode special characters, such as %, / and @, in a password or a"
-              + " parameter.");
-    }
-    // With sslmode=require, libpq checks the server against this file, but the driver does not.
-    if (source.getSslRootCert() != null && !verifiesServer(source)) {
-      throw ineffectiveTls();
-    }
+    source.setConnectTimeout(CONNECT_SECONDS);
+    source.setLoginTimeout(LOGIN_SECONDS);
+    source.setSslResponseTimeout(LOGIN_SECONDS * 1_000);
+    source.setSocketTimeout(SOCKET_TIMEOUT_SECONDS);
+    source.setApplicationName("grapevine");
+    source.setTcpKeepAlive(true);
+    PostgresUrl.apply(config.url(), source);
     return source;
-  }
-
-  private static boolean verifiesServer(PGSimpleDataSource source) {
-    String mode = source.getSslMode();
-    return mode == null ? source.getSsl() : mode.matches("(?i)verify-.*");
-  }
-
-  private static StoreException ineffectiveTls() {
-    return new StoreException(
-        "grapevine.storage.url has a TLS parameter that would have no effect in the JDBC driver."
-            + " To verify the server, use sslmode=verify-full&sslrootcert=FILE. To encrypt without"
-            + " verification, use sslmode=require alone.");
-  }
-
-  /** Other drivers have their own spellings, which this one would ignore or fail on forever. */
-  private static boolean isIneffectiveTlsParameter(String name, String value) {
-    return switch (name) {
-      case "ssl" -> !value.matches("(?i)|true|false");
-      case "sslmode" -> !value.matches("(?i)disable|allow|prefer|require|verify-(ca|full)");
-      default -> name.matches("(?i)ssl.*") && PGProperty.forName(name) == null;
-    };
   }
 
   /** Returns the validated name of the store's schema. */
@@ -188,8 +101,6 @@ final class Postgres {
       source.setPassword(config.password());
     }
     source.setCurrentSchema(null);
-    source.setApplicationName("grapevine");
-    source.setTcpKeepAlive(true);
     // Error messages would otherwise include the row's data, such as the payload and award tokens.
     source.setLogServerErrorDetail(false);
 
@@ -246,7 +157,7 @@ final class Postgres {
    */
   static void migrate(
       DataSource source, SqlParser parser, String name, String module, ClassLoader loader) {
-    try (Connection connection = source.getConnection()) {
+    try (Connection connection = connect(source, name)) {
       connection.setNetworkTimeout(Runnable::run, MIGRATION_SECONDS * 1_000);
       connection.setAutoCommit(false);
       new Migrations(parser, name).apply(connection, module, loader);
@@ -271,7 +182,7 @@ final class Postgres {
             IS FALSE AS is_denied
         """
             .formatted(schema);
-    try (Connection connection = source.getConnection();
+    try (Connection connection = connect(source, name);
         Statement query = connection.createStatement();
         ResultSet row = query.executeQuery(sql)) {
       row.next();
@@ -289,6 +200,26 @@ final class Postgres {
     } catch (SQLException failed) {
       throw cannotOpen(name, failed);
     }
+  }
+
+  /** Connects at startup, where every failure is an outage unless the settings are wrong. */
+  private static Connection connect(DataSource source, String name) {
+    try {
+      return source.getConnection();
+    } catch (SQLException failed) {
+      StoreException refusal = cannotOpen(name, failed);
+      throw state(failed).matches(WRONG_SETTINGS)
+          ? refusal
+          : new StoreException(requireNonNull(refusal.getMessage()), asOutage(failed));
+    }
+  }
+
+  /**
+   * Gives a failure the SQLSTATE of a broken connection. Proxies such as Neon's report their
+   * outages as XX000, which from the server itself would be the failure of one statement.
+   */
+  static SQLException asOutage(SQLException failure) {
+    return new SQLException(failure.getMessage(), "08006", failure);
   }
 
   static StoreException cannotOpen(String name, SQLException failure) {
@@ -309,10 +240,10 @@ final class Postgres {
           case "55P03" ->
               "A long-running transaction is blocking a migration. Terminate that transaction, or"
                   + " wait for it to finish.";
+          case "42704" -> "Remove the parameter named options from grapevine.storage.url.";
           case "08P01" ->
               "This error usually comes from a connection pooler. Check that it is configured for"
-                  + " this database, that its pool_mode is session or transaction, and that the URL"
-                  + " has no parameter named options.";
+                  + " this database, and that its pool_mode is session or transaction.";
           default -> "Check that the server is running, and check grapevine.storage.url.";
         };
     return new StoreException(
@@ -322,18 +253,23 @@ final class Postgres {
   }
 
   /**
-   * Returns the SQLSTATE of a failure. PgBouncer reports every error as 08P01, so in that case the
-   * state is inferred from the message.
+   * Returns the SQLSTATE of a failure. PgBouncer reports every error as 08P01, Neon's proxy as
+   * XX000, and the driver reports the lack of a primary as 08001. In those cases the state is
+   * inferred from the message.
    */
   private static String state(SQLException failure) {
-    if (!"08P01".equals(failure.getSQLState())) {
-      return String.valueOf(failure.getSQLState());
+    String state = String.valueOf(failure.getSQLState());
+    if (!state.matches("08P01|XX000|08001")) {
+      return state;
     }
     return switch (StoreException.reason(failure)) {
+      case String it when it.contains("targetServerType") -> "25006";
       case String it when it.contains("authentication failed") -> "28P01";
       case String it when it.contains("permission denied") -> "42501";
-      case String it when it.matches(".*database \".*\" does not exist.*") -> "3D000";
-      default -> "08P01";
+      case String it when it.contains("unsupported startup parameter") -> "42704";
+      case String it when it.matches(".*(database \".*\" does not exist|no such database).*") ->
+          "3D000";
+      default -> state;
     };
   }
 

@@ -1,5 +1,7 @@
 package io.grapevine.storage.sql;
 
+import static java.util.Objects.requireNonNull;
+
 import java.lang.reflect.Array;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -149,9 +151,15 @@ public final class WriteBatch {
   }
 
   private static <T> List<T> read(PreparedStatement done, RowMapper<T> mapper) throws SQLException {
-    try (ResultSet rows = done.getResultSet()) {
+    try (ResultSet rows = nextRows(done)) {
       return new RowMapperResultSetExtractor<>(mapper).extractData(rows);
     }
+  }
+
+  /** Skips a leading statement that has no rows, such as the SET in {@link Postgres#BEGIN}. */
+  private static ResultSet nextRows(PreparedStatement done) throws SQLException {
+    ResultSet rows = done.getResultSet();
+    return rows == null && done.getMoreResults() ? done.getResultSet() : requireNonNull(rows);
   }
 
   /** Executes an update immediately, before any batched rows are sent. Returns the update count. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
 
+import java.io.IOException;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
@@ -19,9 +20,12 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.assertj.core.util.Throwables;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @Tag("slow")
 class PostgresDatabaseTest extends DatabaseContract {
@@ -109,6 +113,75 @@ class PostgresDatabaseTest extends DatabaseContract {
           };
 
       assertThatThrownBy(store.writer().submit(write)::join).hasRootCauseMessage("second");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "default_transaction_isolation, repeatable read, transaction_isolation, read committed",
+    "default_transaction_isolation, serializable, transaction_isolation, read committed",
+    "synchronous_commit, off, synchronous_commit, on",
+    "synchronous_commit, remote_apply, synchronous_commit, remote_apply"
+  })
+  void writerIsDurableAndAtReadCommittedWhateverTheDefaultsOfTheDatabase(
+      String name, String value, String setting, String expected) throws SQLException {
+    String url = url();
+    try (Connection connection = DriverManager.getConnection(url);
+        Statement statement = connection.createStatement()) {
+      statement.execute(
+          "ALTER DATABASE %s SET %s = '%s'".formatted(connection.getCatalog(), name, value));
+    }
+    try (Database store = Database.open(DatabaseConfig.of(url))) {
+      Sql query = store.sql("SELECT current_setting(:name)").with("name", setting);
+
+      // From the sixth execution on, the driver uses a server-side prepared statement.
+      for (int i = 0; i < 7; i++) {
+        List<String> seen = store.call(rows -> rows.query(query, (row, _) -> row.getString(1)));
+        assertThat(seen).containsExactly(expected);
+      }
+    }
+  }
+
+  @Test
+  void refusalOfAProxyIsAnOutageThatTheWriterRetries() throws IOException {
+    AtomicInteger refusals = new AtomicInteger(Integer.MAX_VALUE);
+    try (var proxy = new RefusingProxy("XX000", "Could not connect to compute node");
+        Database store =
+            Database.open(
+                DatabaseConfig.of(url()),
+                real ->
+                    () ->
+                        refusals.getAndDecrement() > 0
+                            ? DriverManager.getConnection(proxy.url())
+                            : real.connect())) {
+      GroupWriter writer = store.writer();
+
+      assertThatThrownBy(writer.submit(_ -> {})::join)
+          .hasMessageContainingAll("unreachable or failing", "compute node");
+      assertThat(writer.health().works()).isFalse();
+      assertThat(refusals).hasValueLessThan(Integer.MAX_VALUE - 1);
+
+      refusals.set(0);
+      writer.submit(_ -> {}).join();
+      assertThat(writer.health().works()).isTrue();
+    }
+  }
+
+  @Test
+  void writeIsRepeatedIfAnInternalErrorEndsItsSession() {
+    AtomicInteger runs = new AtomicInteger();
+    try (Database store = Database.open(DatabaseConfig.of(url()))) {
+      Write write =
+          rows -> {
+            if (runs.incrementAndGet() == 1) {
+              rows.connection().close();
+              throw new SQLException("the proxy has lost its server", "XX000");
+            }
+          };
+
+      store.writer().submit(write).join();
+
+      assertThat(runs).hasValue(2);
     }
   }
 

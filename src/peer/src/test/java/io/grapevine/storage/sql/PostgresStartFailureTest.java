@@ -3,6 +3,7 @@ package io.grapevine.storage.sql;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.IOException;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
@@ -133,6 +134,37 @@ class PostgresStartFailureTest {
             Postgres.cannotOpen(
                 Postgres.name(source), new SQLException("FATAL: " + words, "08P01")))
         .hasMessageContainingAll(words, remedy);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "XX000, Could not connect to compute node, true",
+    "XX000, Too many connections to this endpoint, true",
+    "08P01, no more connections allowed (max_client_conn), true",
+    "XX000, password authentication failed for user ada, false",
+    "XX000, database \"jobs\" does not exist, false",
+    "08P01, no such database: jobs, false",
+    "08P01, unsupported startup parameter: options, false",
+    "28P01, falsches Passwort, false",
+    "42501, keine Berechtigung, false"
+  })
+  void refusedConnectionIsWaitedForUnlessTheSettingsAreWrong(
+      String state, String words, boolean isWaitedFor) throws IOException {
+    try (var proxy = new RefusingProxy(state, words)) {
+      assertThatThrownBy(() -> Database.open(DatabaseConfig.of(proxy.url())).close())
+          .hasMessageContaining(words)
+          .isInstanceOfSatisfying(
+              StoreException.class, it -> assertThat(it.isTransient()).isEqualTo(isWaitedFor));
+    }
+  }
+
+  @Test
+  void readOnlyServerIsWaitedForWithAdvice() {
+    String url = TestPostgres.freshUrl() + "&options=-c%20default_transaction_read_only=on";
+
+    assertThatThrownBy(() -> Database.open(DatabaseConfig.of(url)).close())
+        .hasMessageContaining("at the primary server")
+        .isInstanceOfSatisfying(StoreException.class, it -> assertThat(it.isTransient()).isTrue());
   }
 
   @Test
