@@ -6,6 +6,7 @@ import java.io.FilterInputStream;
 import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.io.AbstractResource;
+import org.springframework.core.io.InputStreamResource;
 import org.springframework.core.io.Resource;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpRange;
@@ -27,6 +28,13 @@ final class ContentResource extends AbstractResource {
 
   /** Builds the response with the full content, or with the ranges in the {@code Range} header. */
   ResponseEntity<Resource> send(ResponseEntity.BodyBuilder answer, @Nullable String range) {
+    if (range != null && !range.startsWith("bytes=")) {
+      // RFC 9110 says to ignore an unknown unit. Spring applies the header to every other resource.
+      return answer
+          .header(HttpHeaders.ACCEPT_RANGES, "bytes")
+          .contentLength(bytes.size())
+          .body(new InputStreamResource(this));
+    }
     try {
       if (range == null
           || !HttpRange.toResourceRegions(HttpRange.parseRanges(range), this).isEmpty()) {

@@ -104,7 +104,7 @@ class JobResultTest extends RestTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"bytes=2-", "bytes=1-0", "bytes=", "bytes=x", "bytes=0-1,1-1", "lines=1"})
+  @ValueSource(strings = {"bytes=2-", "bytes=1-0", "bytes=", "bytes=x", "bytes=0-1,1-1"})
   void rangeThatCannotBeSentGetsNoBytes(String range) throws Exception {
     Job job = service.given("echo", "1", Map.of());
     JobStories.succeed(service, job, "text/plain", "ab");
@@ -114,6 +114,20 @@ class JobResultTest extends RestTest {
     assertThat(response.statusCode()).isEqualTo(416);
     assertThat(header(response, "Content-Range")).isEqualTo("bytes */2");
     assertThat(response.body()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"lines=1", "items=0-0", "bytesize=0-0"})
+  void rangeWithAnUnknownUnitIsIgnored(String range) throws Exception {
+    Job job = service.given("echo", "1", Map.of());
+    JobStories.succeed(service, job, "text/plain", "ab");
+
+    HttpResponse<String> response = get("/api/v1/jobs/" + job.id() + "/result", "Range", range);
+
+    assertThat(response.statusCode()).isEqualTo(200);
+    assertThat(header(response, "Content-Length")).isEqualTo("2");
+    assertThat(header(response, "Accept-Ranges")).isEqualTo("bytes");
+    assertThat(response.body()).isEqualTo("ab");
   }
 
   @Test
