@@ -67,6 +67,8 @@ server:
   address: 127.0.0.1
   port: 8080
   shutdown: graceful
+  # A single sign-on proxy forwards its session cookies together with the token, and both grow with the user's groups.
+  max-http-request-header-size: 32KB
   tomcat:
     # There are no HTTP sessions to expire, so an idle peer need not wake up often.
     background-processor-delay: 5m

@@ -10,9 +10,10 @@ import org.springframework.core.env.Environment;
  */
 final class ConnectionLimit {
   /**
-   * The size of Tomcat's buffers for one open request in bytes, as measured with a heap histogram.
+   * The size of Tomcat's buffers for one open request in bytes, as measured with a heap histogram:
+   * 132 KiB, and the 32 KiB of {@code server.max-http-request-header-size}.
    */
-  private static final int REQUEST_BYTES = 140 << 10;
+  private static final int REQUEST_BYTES = 164 << 10;
 
   private static final int MIN_LIMIT = 64;
   private static final int MAX_LIMIT = 8192;

@@ -10,7 +10,7 @@ import org.springframework.mock.env.MockEnvironment;
 class ConnectionLimitTest {
 
   @ParameterizedTest
-  @CsvSource({"16, 64", "256, 468", "65536, 8192"})
+  @CsvSource({"16, 64", "256, 399", "65536, 8192"})
   void limitFollowsTheHeap(long heapMib, int limit) {
     assertThat(ConnectionLimit.of(new MockEnvironment(), heapMib << 20)).isEqualTo(limit);
   }

@@ -12,6 +12,8 @@ import java.net.NetworkInterface;
 import java.net.ServerSocket;
 import java.net.URI;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.tomcat.TomcatWebServer;
 import org.springframework.boot.web.server.context.WebServerApplicationContext;
@@ -26,6 +28,15 @@ class ConnectorTest extends RestTest {
 
     assertThat(server.getTomcat().getConnector().getProtocolHandler().getExecutor())
         .isInstanceOf(OrderedExecutor.class);
+  }
+
+  /** A single sign-on proxy forwards its session cookies together with the token. */
+  @ParameterizedTest
+  @CsvSource({"30000, 200", "33000, 400"})
+  void requestHeadersMayHave32Kilobytes(int size, int status) throws Exception {
+    var request = to("/api/v1/session").header("Cookie", "session=" + "a".repeat(size));
+
+    assertThat(send(request).statusCode()).isEqualTo(status);
   }
 
   @Test
