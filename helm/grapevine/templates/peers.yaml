@@ -96,7 +96,8 @@ spec:
 apiVersion: keda.sh/v1alpha1
 kind: ScaledObject
 metadata:
-  name: {{ .name }}
+  {{- /* KEDA names its autoscaler "keda-hpa-" and this name, and uses that as a label value, which has at most 63 characters. */}}
+  name: {{ if le (len .name) 54 }}{{ .name }}{{ else }}{{ trunc 45 .name }}-{{ sha256sum .name | trunc 8 }}{{ end }}
   namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- toYaml .labels | nindent 4 }}

@@ -542,6 +542,30 @@ class HelmChartTest {
   }
 
   @Test
+  void scaledObjectsOfLongPoolsHaveDistinctNamesThatKedaAccepts() {
+    String pool = "workers." + "p".repeat(31);
+    List<JsonNode> scaled =
+        helm
+            .render(
+                "--set=fullnameOverride=" + "n".repeat(42),
+                "--set=poolDefaults.autoscaling.enabled=true",
+                "--set=poolDefaults.autoscaling.keda.prometheusUrl=http://prometheus",
+                "--set=%sa.replicas=1,%<sb.replicas=1".formatted(pool))
+            .stream()
+            .filter(object -> object.path("kind").asString().equals("ScaledObject"))
+            .toList();
+
+    assertThat(scaled)
+        .extracting(object -> "keda-hpa-" + object.at("/metadata/name").asString())
+        .hasSize(3)
+        .doesNotHaveDuplicates()
+        .allMatch(autoscaler -> autoscaler.length() <= 63);
+    assertThat(scaled)
+        .extracting(object -> object.at("/spec/scaleTargetRef/name").asString())
+        .contains("n".repeat(42) + "-worker-" + "p".repeat(31) + "a");
+  }
+
+  @Test
   void autoscalingThatCannotWorkIsRefused() {
     String pool = "workers.default.autoscaling.enabled=true,workers.default.autoscaling.";
 
