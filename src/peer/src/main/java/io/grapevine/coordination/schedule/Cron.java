@@ -18,8 +18,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.scheduling.support.CronExpression;
 
 /**
- * A cron expression in a time zone. It has the five standard Unix fields, or six with a leading
- * seconds field, and uses the syntax of Spring's {@link CronExpression}.
+ * A cron expression in a time zone. Five fields mean what they mean in a crontab, or {@link
+ * Crontab} refuses them. Six fields begin with the seconds, and follow Spring's {@link
+ * CronExpression}.
  *
  * <p>Daylight saving time is handled as in Vixie cron. An expression with fixed hours still fires
  * exactly once on the day of a change: a skipped local time fires an hour later, and a repeated
@@ -27,7 +28,7 @@ import org.springframework.scheduling.support.CronExpression;
  * time, without a gap.
  */
 public final class Cron implements Recurrence {
-  private static final int MAX_LENGTH = 200;
+  private static final int MAX_LENGTH = 255;
 
   /** The number of values of each field, from the seconds to the day of the week. */
   private static final List<Integer> SIZES = List.of(60, 60, 24, 31, 12, 7);
@@ -36,6 +37,10 @@ public final class Cron implements Recurrence {
 
   private final String expression;
   private final ZoneId zone;
+
+  /** The six fields, or a macro such as {@code @daily}. */
+  private final List<String> fields;
+
   private final CronExpression parsed;
   private final boolean isHourly;
 
@@ -43,12 +48,15 @@ public final class Cron implements Recurrence {
    * @throws IllegalArgumentException if the expression is malformed or matches no real date
    */
   public Cron(String expression, ZoneId zone) {
-    List<String> fields = new ArrayList<>(List.of(expression.strip().split("\\s+", -1)));
+    if (expression.length() > MAX_LENGTH) {
+      throw new IllegalArgumentException("it has more than %s characters".formatted(MAX_LENGTH));
+    }
+    this.fields = new ArrayList<>(List.of(expression.strip().split("\\p{javaWhitespace}+", -1)));
     if (fields.size() == 5) {
+      Crontab.requireSameMeaningInSpring(fields);
       fields.addFirst("0");
     }
-    if (expression.length() > MAX_LENGTH
-        || (fields.size() != 6 && !fields.getFirst().startsWith("@"))) {
+    if (fields.size() != 6 && !fields.getFirst().startsWith("@")) {
       throw new IllegalArgumentException("it needs five fields, or six with the seconds first");
     }
     this.expression = expression;
@@ -119,16 +127,18 @@ public final class Cron implements Recurrence {
     }
   }
 
+  /**
+   * Five fields equal the same fields after a 0 for the seconds. A schedule therefore keeps a tick
+   * that is due when it is declared again in the other form.
+   */
   @Override
   public boolean equals(@Nullable Object other) {
-    return other instanceof Cron cron
-        && expression.equals(cron.expression)
-        && zone.equals(cron.zone);
+    return other instanceof Cron cron && fields.equals(cron.fields) && zone.equals(cron.zone);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(expression, zone);
+    return Objects.hash(fields, zone);
   }
 
   /** Returns the expression and the zone, as in {@code 0 3 * * * Europe/Berlin}. */

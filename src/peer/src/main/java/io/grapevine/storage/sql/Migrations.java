@@ -72,7 +72,12 @@ final class Migrations {
    * @throws StoreException if this version cannot use the store
    */
   void apply(Connection transaction, String module, ClassLoader loader) throws SQLException {
-    NavigableMap<Integer, String> scripts = scripts(module, loader);
+    apply(transaction, module, scripts(module, loader));
+  }
+
+  /** Applies those of the given scripts that are pending, and removes the others from the map. */
+  void apply(Connection transaction, String module, NavigableMap<Integer, String> scripts)
+      throws SQLException {
     WriteBatch sql = new WriteBatch(transaction, parser);
     try (Statement ddl = transaction.createStatement()) {
       createHistory(sql, ddl);
@@ -194,7 +199,8 @@ final class Migrations {
     return Digest.of(script.replaceAll("--.*|\\s", "").getBytes(UTF_8)).hex();
   }
 
-  private static NavigableMap<Integer, String> scripts(String module, ClassLoader loader) {
+  /** Reads a module's scripts, by version. */
+  static NavigableMap<Integer, String> scripts(String module, ClassLoader loader) {
     NavigableMap<Integer, String> scripts = new TreeMap<>();
     try {
       for (Resource script :

@@ -599,6 +599,17 @@ abstract class ScheduledJobsContract {
   }
 
   @Test
+  void cronThatIsDeclaredAgainWithoutItsSecondsKeepsItsDueTick() {
+    putSchedule("0 0 * * * *");
+    Instant due = schedule().nextRunAt();
+    clock.jump(HOUR);
+
+    putSchedule("0 * * * *");
+
+    assertThat(schedule().nextRunAt()).isEqualTo(due);
+  }
+
+  @Test
   void intervalThatChangesCountsFromTheChange() {
     putSchedule(new Interval(HOUR), null);
     clock.jump(MINUTE.multipliedBy(50));

@@ -1,9 +1,11 @@
 package io.grapevine.storage.sql;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.coordination.directory.PeerNames;
+import io.grapevine.coordination.schedule.Cron;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.peers.SqlPeerNames;
@@ -14,17 +16,22 @@ import java.net.URLClassLoader;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
 import java.sql.DriverManager;
+import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -62,6 +69,73 @@ abstract class DatabaseContract {
         .isInstanceOf(StoreException.class)
         .hasMessageContaining("development build")
         .hasMessageMatching(".*(Move the file away|a new or empty schema).*");
+  }
+
+  @Test
+  void storeOfVersion7GetsASecondsFieldInItsCronExpressions() throws Exception {
+    String longest = "0" + ",1".repeat(95) + " 3 * * 01";
+    Map<String, String> converted =
+        Map.of(
+            "0 3 1 * MON",
+            "0 0 3 1 * MON",
+            " 0  3\t* *\r\n*/2 \n",
+            "0 0  3\t* *\r\n*/2 \n",
+            "0/5 3 L * ?",
+            "0 0/5 3 L * ?",
+            longest,
+            "0 " + longest);
+    List<String> kept = List.of("0\t0 3 1 * MON", " @daily ", "", "\\damaged");
+    String url = url();
+    try (Connection old = storeOfVersion(7, url);
+        PreparedStatement insert =
+            old.prepareStatement(
+                "INSERT INTO schedules (name, client, origin, paused, next_run_at, planned_at,"
+                    + " cron, zone, version, template, payload)"
+                    + " VALUES (?, '', 'CLIENT', 0, 7, 0, ?, 'UTC', 1, '', ?)")) {
+      for (String cron : Stream.concat(converted.keySet().stream(), kept.stream()).toList()) {
+        insert.setString(1, cron);
+        insert.setString(2, cron);
+        insert.setBytes(3, new byte[1]);
+        insert.executeUpdate();
+      }
+    }
+
+    Map<String, String> expected = new HashMap<>(converted);
+    kept.forEach(cron -> expected.put(cron, cron));
+    try (Database migrated = Database.open(DatabaseConfig.of(url))) {
+      assertThat(
+              TestSql.reads(migrated)
+                  .sql("SELECT name, cron FROM schedules WHERE next_run_at = 7")
+                  .query((row, _) -> Map.entry(row.getString(1), row.getString(2)))
+                  .list())
+          .containsExactlyInAnyOrderElementsOf(expected.entrySet());
+    }
+    converted
+        .values()
+        .forEach(cron -> assertThatNoException().isThrownBy(() -> new Cron(cron, ZoneOffset.UTC)));
+  }
+
+  /** Applies only the migrations up to this version, and returns a connection to the tables. */
+  Connection storeOfVersion(int version, String url) throws IOException, SQLException {
+    Dialect dialect = url.startsWith("jdbc:sqlite:") ? Dialect.SQLITE : Dialect.POSTGRESQL;
+    if (dialect == Dialect.SQLITE) {
+      Files.createDirectories(Path.of(url.substring("jdbc:sqlite:".length())).getParent());
+    }
+    Connection old = DriverManager.getConnection(url);
+    old.setAutoCommit(false);
+    Migrations migrations =
+        new Migrations(
+            new SqlParser(dialect, dialect == Dialect.SQLITE ? "main" : Database.SCHEMA), "old");
+    migrations.apply(
+        old,
+        Migrations.CORE,
+        Migrations.scripts(Migrations.CORE, getClass().getClassLoader()).headMap(version, true));
+    old.commit();
+    old.setAutoCommit(true);
+    if (dialect == Dialect.POSTGRESQL) {
+      old.setSchema(Database.SCHEMA);
+    }
+    return old;
   }
 
   @Test
