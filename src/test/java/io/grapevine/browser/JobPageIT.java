@@ -10,6 +10,7 @@ import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.starter.Peer;
+import io.grapevine.testing.RawServer;
 import java.awt.image.BufferedImage;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -293,7 +294,14 @@ class JobPageIT extends PageFixture {
   }
 
   @Test
-  void markdownIsFormattedAndLoadsNothing() {
+  void markdownIsFormattedAndLoadsNothing() throws IOException {
+    try (RawServer spy = RawServer.forbidden("127.0.0.1", 0)) {
+      assertMarkdownIsFormatted(spy.url("/spy.png"));
+      assertThat(spy.connections()).isZero();
+    }
+  }
+
+  private void assertMarkdownIsFormatted(String image) {
     openResult(
         "text/markdown",
         """
@@ -311,8 +319,9 @@ class JobPageIT extends PageFixture {
         ```
         # code
         ```
-        [script](javascript:alert(1)) [peer](api/v1/jobs) ![spy](https://example.com/spy.png)
+        [script](javascript:alert(1)) [peer](api/v1/jobs) ![spy](%s)
         """
+                .formatted(image)
             + HOSTILE);
 
     assertThat(texts(".prose :is(h3, em, code, ol ul strong, td, blockquote, pre)"))

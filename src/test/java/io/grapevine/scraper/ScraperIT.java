@@ -8,6 +8,8 @@ import io.grapevine.job.JobId;
 import io.grapevine.service.GrapevineService;
 import io.grapevine.starter.Peer;
 import io.grapevine.testing.Ports;
+import io.grapevine.testing.RawServer;
+import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -15,6 +17,7 @@ import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -53,6 +56,13 @@ class ScraperIT {
   @LocalServerPort private int port;
   @Autowired private Peer peer;
 
+  /** Listens at another port than the one that the profile allows. */
+  @AutoClose private final RawServer forbidden;
+
+  ScraperIT() throws IOException {
+    forbidden = RawServer.forbidden("127.0.0.1", 0);
+  }
+
   /** The profile allows the port that the settings name, so that cannot be 0. */
   @DynamicPropertySource
   static void freePort(DynamicPropertyRegistry registry) {
@@ -80,7 +90,8 @@ class ScraperIT {
 
   @Test
   void pageThatNoWorkerMayFetchFailsAfterAllHaveRefused() throws Exception {
-    JsonNode job = post("jobs", "{'type':'web-scrape','payload':{'url':'http://10.1.2.3/'}}");
+    JsonNode job =
+        post("jobs", "{'type':'web-scrape','payload':{'url':'%s'}}".formatted(forbidden.url("/")));
 
     assertThat(job.path("status").asString()).isEqualTo("FAILED");
     // An award that comes after its slot has expired is no attempt of the work.
@@ -88,7 +99,8 @@ class ScraperIT {
         .filteredOn(attempt -> !attempt.path("end").asString().equals("NOT_BEGUN"))
         .map(attempt -> attempt.path("workerName").asString())
         .containsExactlyInAnyOrderElementsOf(WORKERS);
-    assertThat(job.at("/failure/detail").asString()).contains("leads to a private address");
+    assertThat(job.at("/failure/detail").asString()).contains("leads to a loopback address");
+    assertThat(forbidden.connections()).isZero();
   }
 
   @ParameterizedTest
@@ -122,7 +134,7 @@ class ScraperIT {
 
   @Test
   void failedJobIsRetriedOnceWithItsRealHeaders() throws Exception {
-    String page = "{'url':'http://10.1.2.3/','headers':{'Cookie':'id=hush'}}";
+    String page = "{'url':'%s','headers':{'Cookie':'id=hush'}}".formatted(forbidden.url("/"));
     String id =
         post("jobs", "{'type':'web-scrape','maxAttempts':1,'payload':%s}".formatted(page))
             .path("id")
@@ -135,6 +147,7 @@ class ScraperIT {
     assertThat(get("jobs/" + id).body()).contains("\"retriedBy\":" + retry.path("id"));
     assertThat(storedPayload(JobId.parse(retry.path("id").asString()).orElseThrow()))
         .contains("id=hush");
+    assertThat(forbidden.connections()).isZero();
   }
 
   @Test

@@ -17,6 +17,7 @@ import io.grapevine.service.GrapevineService;
 import io.grapevine.starter.Peer;
 import io.grapevine.testing.DocumentedCode;
 import io.grapevine.testing.Ports;
+import io.grapevine.testing.RawServer;
 import io.grapevine.testing.WebhookReceiver;
 import java.io.IOException;
 import java.net.URI;
@@ -116,12 +117,16 @@ class JobEndIT {
   }
 
   @Test
-  void callbackIsRefusedForAPrivateAddress() throws Exception {
-    String job = "{\"type\":\"echo\",\"payload\":1,\"callback\":\"http://10.0.0.1/\"}";
+  void callbackIsRefusedForAForbiddenAddress() throws Exception {
+    try (RawServer target = RawServer.forbidden("127.0.0.2", 0)) {
+      String job =
+          "{\"type\":\"echo\",\"payload\":1,\"callback\":\"%s\"}".formatted(target.url("/"));
 
-    assertThat(post("first", "jobs", job).body())
-        .contains("400", "/callback", "grapevine.callbacks.allowed-networks")
-        .doesNotContain("..");
+      assertThat(post("first", "jobs", job).body())
+          .contains("400", "/callback", "grapevine.callbacks.allowed-networks")
+          .doesNotContain("..");
+      assertThat(target.connections()).isZero();
+    }
   }
 
   @ParameterizedTest

@@ -132,11 +132,11 @@ class HostileAnnouncementTest {
     await().during(LONG_ENOUGH).atMost(LIMIT).until(peer.unreached::isEmpty);
   }
 
-  /** Listens on loopback like the others, and says that it is elsewhere. */
+  /** Listens on loopback, and announces a public address. That is UDP, so no peer can dial it. */
   private PeerNetwork publicPeer() throws IOException {
     Host host = Networks.host();
     host.connect(hub.id(), hub.network.host().addresses(), LIMIT);
-    host.announceAddresses(List.of(Multiaddr.parse("/ip4/203.0.113.9/tcp/4001")));
+    host.announceAddresses(List.of(Multiaddr.parse("/ip4/203.0.113.9/udp/4001")));
     return Networks.own(host);
   }
 

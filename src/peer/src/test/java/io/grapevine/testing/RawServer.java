@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * A server on loopback that answers with whatever bytes a test wants, one connection at a time per
@@ -22,6 +23,7 @@ public final class RawServer implements AutoCloseable {
   private final ServerSocket server;
   private final Answer answer;
   private final List<String> requests = new CopyOnWriteArrayList<>();
+  private final AtomicInteger connections = new AtomicInteger();
   private final CountDownLatch disconnected = new CountDownLatch(1);
 
   /** Writes an answer. */
@@ -35,6 +37,16 @@ public final class RawServer implements AutoCloseable {
     this(new ServerSocket(0, 50, InetAddress.ofLiteral("127.0.0.1")), answer);
   }
 
+  /**
+   * Listens at an address that the code under test must not dial. The test is skipped if the
+   * machine lacks that loopback address.
+   */
+  public static RawServer forbidden(String loopback, int port) throws IOException {
+    return new RawServer(
+        new ServerSocket(port, 50, Loopback.assumeAddress(loopback)),
+        (_, out) -> out.write(response("200 OK", new byte[0])));
+  }
+
   /** Takes over a server socket, for TLS. */
   public RawServer(ServerSocket server, Answer answer) {
     this.server = server;
@@ -46,6 +58,7 @@ public final class RawServer implements AutoCloseable {
     try {
       while (true) {
         Socket socket = server.accept();
+        connections.incrementAndGet();
         Thread.ofVirtual().start(() -> serve(socket));
       }
     } catch (IOException closed) {
@@ -92,14 +105,19 @@ public final class RawServer implements AutoCloseable {
     }
   }
 
-  /** The port on 127.0.0.1. */
+  /** The port at which this server listens. */
   public int port() {
     return server.getLocalPort();
   }
 
   /** A URL of this server. */
   public String url(String path) {
-    return "http://127.0.0.1:" + port() + path;
+    return "http://" + server.getInetAddress().getHostAddress() + ":" + port() + path;
+  }
+
+  /** The number of connections so far, including those that sent no request. */
+  public int connections() {
+    return connections.get();
   }
 
   /** The heads of all requests so far. */

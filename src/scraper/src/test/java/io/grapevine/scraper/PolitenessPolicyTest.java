@@ -101,9 +101,20 @@ class PolitenessPolicyTest extends ScrapeFixture {
 
   @Test
   void siteThatThisWorkerMayNotFetchIsNotTriedAgainHere() throws Exception {
-    Failure failure = failureOf(polite(), "http://10.1.2.3/");
-    assertThat(failure.detail()).contains("leads to a private address");
+    RawServer target = forbidden("127.0.0.2", 0);
+    Failure failure = failureOf(polite(), target.url("/"));
+    assertThat(failure.detail()).contains("leads to a loopback address");
     assertThat(failure.retryAfter()).hasDays(1);
+    assertThat(target.connections()).isZero();
+  }
+
+  @Test
+  void robotsTxtIsNotFollowedToAForbiddenAddress() throws Exception {
+    RawServer target = forbidden("127.0.0.2", 0);
+    page("/robots.txt", "301 Moved\r\nLocation: " + target.url("/robots.txt"), "");
+
+    assertThat(failureOf(polite(), site().url("/")).detail()).contains("loopback address");
+    assertThat(target.connections()).isZero();
   }
 
   @Test

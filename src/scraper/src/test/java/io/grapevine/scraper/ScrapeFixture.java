@@ -30,7 +30,7 @@ import tools.jackson.databind.json.JsonMapper;
 /** A handler, and servers on loopback for it to fetch from. */
 abstract class ScrapeFixture {
   static final WorkType TYPE = new WorkType("web-scrape");
-  static final List<AllowedTarget> LOOPBACK = List.of(AllowedTarget.parse("127.0.0.0/8"));
+  static final List<AllowedTarget> LOOPBACK = List.of(AllowedTarget.parse("127.0.0.1/32"));
   static final int MAX_BODY_SIZE = 100_000;
   static final ScrapeConfig.Politeness NO_POLITENESS =
       new ScrapeConfig.Politeness("", Duration.ZERO, false);
@@ -77,6 +77,13 @@ abstract class ScrapeFixture {
 
   RawServer server(RawServer.Answer answer) throws IOException {
     RawServer server = new RawServer(answer);
+    opened.add(server);
+    return server;
+  }
+
+  /** Listens at a loopback address outside of {@link #LOOPBACK}. */
+  RawServer forbidden(String address, int port) throws IOException {
+    RawServer server = RawServer.forbidden(address, port);
     opened.add(server);
     return server;
   }

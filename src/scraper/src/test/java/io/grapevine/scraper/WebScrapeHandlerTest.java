@@ -18,6 +18,8 @@ import io.grapevine.work.runner.HandlerRunner;
 import io.grapevine.worker.WorkerEffect.StartRun;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +28,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -122,18 +125,35 @@ class WebScrapeHandlerTest extends ScrapeFixture {
 
   @ParameterizedTest
   @CsvSource({
-    "http://10.0.0.1/,UNREACHABLE",
-    "http://169.254.169.254/latest/,UNREACHABLE",
-    "http://[::1]/,UNREACHABLE",
-    "//192.168.1.1/,UNREACHABLE",
-    "http://[::ffff:10.0.0.1]/,UNREACHABLE",
-    "file:///etc/passwd,INPUT_REJECTED",
-    "http://user@127.0.0.1/,INPUT_REJECTED"
+    "127.0.0.2, http://127.0.0.2:%d/latest/",
+    "127.0.0.2, //127.0.0.2:%d/",
+    "127.0.0.2, http://[::ffff:127.0.0.2]:%d/",
+    "::1, http://[::1]:%d/"
   })
-  void redirectTargetIsChecked(String location, FailureCode code) throws Exception {
-    RawServer server = serverOf("301 Moved\r\nLocation: " + location, new byte[0]);
-    assertThat(failureOf(handler(), server.url("/")).code()).isEqualTo(code);
-    assertThat(server.requests()).hasSize(1);
+  void redirectToAForbiddenAddressIsNotFollowed(String address, String location) throws Exception {
+    RawServer target = forbidden(address, 0);
+    RawServer server =
+        serverOf("301 Moved\r\nLocation: " + location.formatted(target.port()), new byte[0]);
+
+    Failure failure = failureOf(handler(), server.url("/"));
+
+    assertThat(failure.code()).isEqualTo(FailureCode.UNREACHABLE);
+    assertThat(failure.detail()).contains("leads to a loopback address");
+    assertThat(target.connections()).isZero();
+  }
+
+  @Test
+  void redirectToAFileOrWithAUserNameIsNotFollowed(@TempDir Path folder) throws Exception {
+    RawServer target = serverOf("200 OK", new byte[0]);
+    Path file = Files.writeString(folder.resolve("secret"), "secret");
+
+    for (String location :
+        List.of(file.toUri().toString(), target.url("/").replace("//", "//user@"))) {
+      RawServer server = serverOf("301 Moved\r\nLocation: " + location, new byte[0]);
+      assertThat(failureOf(handler(), server.url("/")).code())
+          .isEqualTo(FailureCode.INPUT_REJECTED);
+    }
+    assertThat(target.connections()).isZero();
   }
 
   @Test
@@ -155,6 +175,7 @@ class WebScrapeHandlerTest extends ScrapeFixture {
   @Test
   void checkedAddressIsDialledEvenIfTheNameChanges() throws Exception {
     RawServer server = serverOf("200 OK\r\nContent-Type: text/html", new byte[0]);
+    RawServer later = forbidden("127.0.0.2", server.port());
     AtomicInteger lookups = new AtomicInteger();
     // The first answer may be fetched from, every later one not: whoever resolves again is caught.
     NameResolver rebinding =
@@ -168,16 +189,19 @@ class WebScrapeHandlerTest extends ScrapeFixture {
     assertThat(lookups).hasValue(1);
     assertThat(server.requests().getFirst()).contains("Host: rebind.example:" + server.port());
     assertThat(failureOf(handler, url).detail()).contains("loopback");
+    assertThat(later.connections()).isZero();
   }
 
   @Test
   void onlyAllowedAddressesAreDialled() throws Exception {
     RawServer server = serverOf("200 OK\r\nContent-Type: text/html", new byte[0]);
+    RawServer first = forbidden("127.0.0.2", server.port());
     NameResolver mixed =
-        host -> List.of(InetAddress.ofLiteral("10.0.0.1"), InetAddress.ofLiteral("127.0.0.1"));
+        host -> List.of(InetAddress.ofLiteral("127.0.0.2"), InetAddress.ofLiteral("127.0.0.1"));
     String url = "http://mixed.example:" + server.port() + "/";
     assertThat(scrape(handler(LOOPBACK, mixed, FETCH_TIMEOUT), url).path("statusCode").asInt())
         .isEqualTo(200);
+    assertThat(first.connections()).isZero();
   }
 
   @Test
@@ -186,7 +210,8 @@ class WebScrapeHandlerTest extends ScrapeFixture {
     InetAddress closed = Loopback.assumeAddress("127.0.0.9");
     NameResolver two = host -> List.of(closed, InetAddress.ofLiteral("127.0.0.1"));
     String url = "http://two.example:" + server.port() + "/";
-    assertThat(scrape(handler(LOOPBACK, two, FETCH_TIMEOUT), url).path("statusCode").asInt())
+    List<AllowedTarget> both = List.of(AllowedTarget.parse("127.0.0.0/8"));
+    assertThat(scrape(handler(both, two, FETCH_TIMEOUT), url).path("statusCode").asInt())
         .isEqualTo(200);
   }
 

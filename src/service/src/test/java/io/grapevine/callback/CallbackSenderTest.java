@@ -20,6 +20,7 @@ import io.grapevine.storage.jobs.SqlJobStore;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.TestSql;
+import io.grapevine.testing.RawServer;
 import io.grapevine.testing.WebhookReceiver;
 import io.grapevine.work.http.AllowedTarget;
 import io.grapevine.work.http.TargetPolicy;
@@ -240,19 +241,24 @@ class CallbackSenderTest {
   }
 
   @Test
-  void nameThatTurnsToAForbiddenAddressAfterTheSubmissionIsNotCalled() {
-    String url = receiver.url().replace("127.0.0.1", "rebound.example");
-    nameServer.put("rebound.example", "93.184.216.34");
-    assertThat(sender.refusal(url, "ada")).isEmpty();
+  void nameThatTurnsToAForbiddenAddressAfterTheSubmissionIsNotCalled() throws Exception {
+    try (RawServer target = RawServer.forbidden("127.0.0.2", 0)) {
+      String url = "http://rebound.example:" + target.port();
+      nameServer.put("rebound.example", "127.0.0.1");
+      assertThat(sender.refusal(url, "ada")).isEmpty();
 
-    nameServer.put("rebound.example", "127.0.0.2");
-    finish(1, url);
+      nameServer.put("rebound.example", "127.0.0.2");
+      finish(1, url);
 
-    assertThat(awaitStatus(1, status -> status.lastError() != null).lastError())
-        .contains(
-            "rebound.example leads to a loopback address", "grapevine.callbacks.allowed-networks");
+      assertThat(awaitStatus(1, status -> status.lastError() != null).lastError())
+          .contains(
+              "rebound.example leads to a loopback address",
+              "grapevine.callbacks.allowed-networks");
+      assertThat(target.connections()).isZero();
+    }
   }
 
+  /** This only asks the policy. No job is stored, so nothing can be sent to these addresses. */
   @ParameterizedTest
   @CsvSource({
     "http://169.254.169.254/latest, link-local",

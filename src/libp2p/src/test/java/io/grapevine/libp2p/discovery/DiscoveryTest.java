@@ -69,8 +69,9 @@ class DiscoveryTest {
   @Test
   void addressBookIsDialledFromTheStartAlsoByNameAndOutsideOfTheScope() throws IOException {
     // A host with a public address dials no loopback address that a stranger states.
+    // The address is UDP, so no host can dial it.
     Host here = host();
-    here.announceAddresses(List.of(address("/ip4/203.0.113.7/tcp/1")));
+    here.announceAddresses(List.of(address("/ip4/203.0.113.7/udp/1")));
     Host there = host();
     int port = there.addresses().getFirst().tcpPort().orElseThrow();
     Multiaddr entry = address("/dns4/localhost/tcp/" + port + "/p2p/" + there.peerId());
