@@ -1,5 +1,6 @@
 package io.grapevine.scheduler;
 
+import static io.grapevine.limits.Comparables.max;
 import static io.grapevine.limits.Comparables.min;
 
 import io.grapevine.job.AttemptEnd;
@@ -69,6 +70,9 @@ final class Attempt {
 
   /** The end of the search for the worker after a restart. The job does not expire before it. */
   Instant searchEnd = Instant.MIN;
+
+  /** Whether a search has begun since the worker last confirmed the award. */
+  boolean isSearched;
 
   /** Whether the worker has been unreachable for long enough that the job may be reassigned. */
   boolean isOverdue;
@@ -200,11 +204,11 @@ final class Attempt {
     isFinished |= isResultWaiting;
   }
 
-  /** Extends the attempt's timeouts by the given duration. */
-  void postpone(Duration time) {
+  /** Extends the attempt's timeouts by the given duration. A redial that fell due stays due. */
+  void postpone(Duration time, Instant now) {
     heardAt =
         heardAt.equals(Instant.MAX) || contact != Contact.HEARD ? heardAt : heardAt.plus(time);
-    dueAt = phase == Phase.LOST || dueAt.equals(Instant.MAX) ? dueAt : dueAt.plus(time);
+    dueAt = phase == Phase.LOST || dueAt.equals(Instant.MAX) ? max(dueAt, now) : dueAt.plus(time);
     giveUpAt = giveUpAt.equals(Instant.MAX) ? giveUpAt : giveUpAt.plus(time);
     searchEnd = searchEnd.plus(time);
   }

@@ -199,6 +199,7 @@ final class FailureDetector {
     }
     attempt.phase = Phase.RUNNING;
     attempt.isOverdue = false;
+    attempt.isSearched = false;
     attempt.confirmedAt = now();
     renewLease(attempt);
   }
@@ -420,11 +421,19 @@ final class FailureDetector {
     takeOvers++;
   }
 
-  /** Whether this machine was suspended, as shown by a timer that is several seconds late. */
-  boolean wasAsleep() {
-    Duration late = config.reconnect().sleepThreshold();
-    return attempts.has(each -> each.isOpen() && isPast(min(each.timer(), expiry(each)).plus(late)))
-        && !attempts.has(each -> each.phase == Phase.DIALING);
+  /**
+   * How late the earliest timer is, if that is several seconds and so shows that this machine was
+   * suspended; otherwise zero.
+   */
+  Duration oversleep() {
+    Instant due = now();
+    for (Attempt each : attempts.all()) {
+      due = each.isOpen() ? min(due, min(each.timer(), expiry(each))) : due;
+    }
+    return isPast(due.plus(config.reconnect().sleepThreshold()))
+            && !attempts.has(each -> each.phase == Phase.DIALING)
+        ? Duration.between(due, now())
+        : Duration.ZERO;
   }
 
   /**
@@ -442,6 +451,7 @@ final class FailureDetector {
     ReconnectPolicy policy = config.reconnect();
     attempt.searchEnd =
         now().plus(attempt.worker.equals(former) ? policy.shortSearch() : policy.search());
+    attempt.isSearched = true;
     attempt.reconnects = 0;
     Instant usual = min(atMostIn(silenceTimeout(attempt)), timeoutOf(attempt));
     Instant until = isAtMostOnce() ? max(usual, atMostIn(MAX_SEARCH)) : usual;

@@ -255,6 +255,40 @@ class PatienceTest {
     assertThat(patienceLeft(job)).isEqualTo(MINUTE);
   }
 
+  @ParameterizedTest
+  @CsvSource({"3, PT8S", "3, PT5M", "1, PT8S", "1, PT5M"})
+  void repeatedStallsPostponeAFailOverOnlyByTheirLength(int attempts, Duration stall) {
+    JobFixture job = running(options().maxAttempts(attempts)).stalled(stall);
+    for (int more = 0; more < 2; more++) {
+      job.during(Duration.ofSeconds(22)).stalled(stall);
+    }
+
+    Instant end = START.plus(stall.multipliedBy(3)).plus(MINUTE);
+    assertThat(job.untilPatienceEnds().now)
+        .isBetween(end.minus(job.config.reconnect().maxDelay()), end);
+  }
+
+  @Test
+  void overdueJobStaysOverdueThroughFurtherStalls() {
+    JobFixture job = running(options()).stalled(STALL).untilPatienceEnds();
+
+    assertThat(job.stalled(STALL).during(SECOND).wantsSlot()).isTrue();
+  }
+
+  @Test
+  void searchIsExtendedByALateTimer() {
+    JobFixture job = running(options().timeout(MINUTE)).restarted(HOUR).after(HOUR);
+
+    assertThat(patienceLeft(job)).isEqualTo(MINUTE.minus(job.config.dialTimeout()));
+  }
+
+  @Test
+  void searchBeginsAgainOnceTheWorkerHasAnswered() {
+    JobFixture job = running(options()).stalled(STALL).confirmed(1).stalled(STALL);
+
+    assertThat(patienceLeft(job)).isBetween(Duration.ofSeconds(58), MINUTE);
+  }
+
   @Test
   void jobPastItsTimeoutExpiresAtOnceIfItsWorkerHasLostIt() {
     JobFixture job = running(options().timeout(MINUTE)).restarted(HOUR);
