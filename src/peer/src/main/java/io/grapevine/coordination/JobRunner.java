@@ -32,13 +32,6 @@ public interface JobRunner extends AutoCloseable {
   }
 
   /**
-   * Whether jobs of this work type must wait for finished jobs to free up disk space. Never blocks.
-   */
-  default boolean awaitsDiskSpace(WorkType type) {
-    return false;
-  }
-
-  /**
    * Returns the reason why this machine's settings currently forbid work, for example outside its
    * working hours, or empty if work is allowed. Never blocks.
    */

@@ -141,15 +141,7 @@ public final class HandlerRunner implements JobRunner {
         : Optional.empty();
   }
 
-  @Override
-  public boolean awaitsDiskSpace(WorkType type) {
-    return ownResults.mustWait(type);
-  }
-
   private Optional<String> blockage(WorkType type) {
-    if (awaitsDiskSpace(type)) {
-      return Optional.of(AWAITS_SPACE.detail());
-    }
     if (stuck.isEmpty()) {
       return Optional.empty();
     }
@@ -300,7 +292,7 @@ public final class HandlerRunner implements JobRunner {
     JobId job = run.assignment().attempt().job();
     if (runsOf(run.type()) > 1
         ? ownResults.ranOutTogether(job, run.type(), wasFull)
-        : ownResults.ranOut(job, wasFull)) {
+        : ownResults.ranOut(job, run.type(), wasFull)) {
       return RAN_OUT;
     }
     return wasFull && failure.code() == FailureCode.WORK_FAILED

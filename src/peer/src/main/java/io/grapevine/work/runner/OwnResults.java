@@ -18,13 +18,13 @@ import java.util.function.LongSupplier;
 /**
  * Disk space admission control for jobs that a peer runs on its own worker. A remote worker holds
  * its result until the requester has disk space, but a local result uses that space as soon as the
- * handler writes it. A local job therefore has to wait before it starts, and the size of its result
- * is estimated from the latest result of the same work type.
+ * handler writes it. The size of a result is not known in advance, so it is estimated from the
+ * latest result of the same work type.
  *
- * <p>Because that is only an estimate, a job waits only if finished jobs will eventually free
- * enough space. A run that fills the disk anyway is handed back, and its job is retried with more
- * space. The handler might be writing endlessly, so each job gets only one such retry, which does
- * not block other jobs.
+ * <p>Because that is only an estimate, one job of a type may always start. A run that fills the
+ * disk is handed back, and only that job waits. It waits for the estimated space if finished jobs
+ * will free that much. Otherwise the handler might be writing endlessly, so the job gets only one
+ * retry with more space.
  *
  * <p>Runs that would fit individually can still fill the disk together. An additional run of a type
  * therefore starts only if there is space for the payloads and results of all its runs. If they
@@ -45,12 +45,6 @@ final class OwnResults {
 
   OwnResults(FileFolder folder) {
     this.folder = folder;
-  }
-
-  /** Whether the jobs of this type should wait. Never blocks. */
-  boolean mustWait(WorkType type) {
-    Long size = latestSizes.get(type);
-    return size != null && fitsOnlyLater(size, folder.quota().latestDiskSpace());
   }
 
   private boolean fitsOnlyLater(long bytes, DiskSpace disk) {
@@ -78,8 +72,8 @@ final class OwnResults {
   }
 
   /**
-   * Frees disk space for a run, and returns whether it may start. Stored results are evicted only
-   * for a job that has actually run out of space, never because of an estimate.
+   * Frees disk space for a run, and returns whether it may start. Only a job that has actually run
+   * out of space waits, or evicts stored results.
    *
    * @param runs the number of runs of this type, including the new one
    */
@@ -90,12 +84,10 @@ final class OwnResults {
       return disk.aboveReserve() > 0 && !fitsOnlyLater(need, disk);
     }
     Long size = latestSizes.get(type);
-    if (size == null) {
-      return true;
+    if (size != null) {
+      var _ = reclaim(size * runs.getAsLong(), Purpose.UPLOAD);
     }
-    long all = size * runs.getAsLong();
-    DiskSpace disk = reclaim(all, Purpose.UPLOAD);
-    return !fitsOnlyLater(size, disk) && !fitsOnlyLater(all, disk);
+    return true;
   }
 
   private DiskSpace reclaim(long bytes, Purpose purpose) {
@@ -129,7 +121,7 @@ final class OwnResults {
   boolean ranOutTogether(JobId job, WorkType type, boolean wasFull) {
     crowded.add(type);
     boolean isFirstTime = !needs.containsKey(job);
-    return ranOut(job, wasFull) || isFirstTime;
+    return ranOut(job, type, wasFull) || isFirstTime;
   }
 
   /**
@@ -142,9 +134,14 @@ final class OwnResults {
    *     evicted
    * @return false if no more space can be freed for the job, so that the failure stands
    */
-  boolean ranOut(JobId job, boolean wasFull) {
+  boolean ranOut(JobId job, WorkType type, boolean wasFull) {
     Reclaimer store = folder.quota().reclaimer();
     DiskSpace disk = folder.quota().diskSpace();
+    Long estimate = latestSizes.get(type);
+    if (estimate != null && fitsOnlyLater(estimate, disk)) {
+      needs.put(job, estimate);
+      return true;
+    }
     long disposable = store.evictableBytes(Purpose.UPLOAD);
     long others = store.evictableBytes(Purpose.ACCEPTED_JOB) - disposable + store.expiringBytes();
     // Leave a 5% margin, so that the target stays reachable while the database grows.

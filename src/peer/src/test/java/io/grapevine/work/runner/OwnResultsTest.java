@@ -2,12 +2,10 @@ package io.grapevine.work.runner;
 
 import static io.grapevine.testing.JobSamples.ECHO;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.grapevine.files.FakeDisk;
 import io.grapevine.files.FileFolder;
 import io.grapevine.job.Content;
-import io.grapevine.job.WorkType;
 import io.grapevine.testing.JobSamples;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -15,6 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class OwnResultsTest {
   private static final Content RESULT = JobSamples.files(JobSamples.blob(10_000));
+  private static final Content SMALL = JobSamples.content("small");
   private static final long SIZE = RESULT.size();
 
   private final FakeDisk disk = new FakeDisk();
@@ -28,31 +27,30 @@ class OwnResultsTest {
   }
 
   @Test
-  void jobWaitsOnlyIfFinishedJobsWillFreeEnough() {
-    disk.expiring = SIZE - 1;
-    assertThat(admits(1)).isTrue();
+  void largeResultLetsOneJobOfItsTypeRunAtATime() {
+    disk.room = SIZE / 2;
     disk.expiring = SIZE;
+
+    assertThat(admits(1)).isTrue();
+    assertThat(results.exceedsDiskSpace(ECHO, SMALL, () -> 1)).isFalse();
+    assertThat(results.exceedsDiskSpace(ECHO, SMALL, () -> 2)).isTrue();
+
+    results.succeeded(ECHO, SMALL);
+    assertThat(results.exceedsDiskSpace(ECHO, SMALL, () -> 2)).isFalse();
+  }
+
+  @Test
+  void runThatFilledTheDiskWaitsForTheSizeOfTheLatestResult() {
+    disk.room = SIZE - 1;
+    disk.expiring = SIZE;
+    assertThat(results.ranOut(JobSamples.job(1), ECHO, true)).isTrue();
     assertThat(admits(1)).isFalse();
-  }
+    assertThat(results.admit(JobSamples.job(2), ECHO, () -> 1)).isTrue();
 
-  @Test
-  void typeWaitsOnlyWhileItsLatestResultHadFiles() {
-    disk.expiring = SIZE;
-    await().until(() -> results.mustWait(ECHO));
-    assertThat(results.mustWait(new WorkType("other"))).isFalse();
+    disk.room = SIZE;
 
-    results.succeeded(ECHO, JobSamples.content("small"));
-
-    assertThat(results.mustWait(ECHO)).isFalse();
     assertThat(admits(1)).isTrue();
-  }
-
-  @Test
-  void concurrentRunsNeedDiskSpaceForAllTheirResults() {
-    disk.room = 2 * SIZE;
-    disk.expiring = SIZE;
-    assertThat(admits(2)).isTrue();
-    assertThat(admits(3)).isFalse();
+    assertThat(results.ranOut(JobSamples.job(1), ECHO, true)).isFalse();
   }
 
   @Test
@@ -100,7 +98,7 @@ class OwnResultsTest {
   void runThatFilledTheDiskWaitsAndThenEvictsResults() {
     disk.room = SIZE;
     disk.expiring = 100 << 20;
-    assertThat(results.ranOut(JobSamples.job(1), true)).isTrue();
+    assertThat(results.ranOut(JobSamples.job(1), ECHO, true)).isTrue();
     assertThat(admits(1)).isFalse();
 
     disk.oldResults = disk.expiring;
@@ -115,21 +113,22 @@ class OwnResultsTest {
     disk.room = 600 << 20;
     disk.oldResults = 500 << 20;
 
-    assertThat(results.ranOut(JobSamples.job(1), true)).isFalse();
+    assertThat(results.ranOut(JobSamples.job(1), ECHO, true)).isFalse();
   }
 
   @Test
   void runThatFilledTheDiskFailsIfNoMoreSpaceCanBeFreed() {
+    results.succeeded(ECHO, SMALL);
     disk.room = 1;
     disk.expiring = SIZE;
-    assertThat(results.ranOut(JobSamples.job(1), true)).isFalse();
+    assertThat(results.ranOut(JobSamples.job(1), ECHO, true)).isFalse();
     assertThat(admits(1)).isTrue();
   }
 
   @Test
   void runWithinTheReserveWaitsEvenIfNothingExpires() {
     disk.room = -1;
-    assertThat(results.ranOut(JobSamples.job(1), true)).isTrue();
+    assertThat(results.ranOut(JobSamples.job(1), ECHO, true)).isTrue();
     assertThat(admits(1)).isFalse();
     disk.room = 1;
     assertThat(admits(1)).isTrue();
@@ -139,10 +138,10 @@ class OwnResultsTest {
   void jobThatWritesEndlesslyBlocksNoOtherJobAndIsRetriedOnceWithMoreDiskSpace() {
     disk.room = SIZE;
     disk.expiring = 100 << 20;
-    assertThat(results.ranOut(JobSamples.job(2), true)).isTrue();
+    assertThat(results.ranOut(JobSamples.job(2), ECHO, true)).isTrue();
 
     assertThat(admits(1)).isTrue();
-    assertThat(results.ranOut(JobSamples.job(2), true)).isFalse();
+    assertThat(results.ranOut(JobSamples.job(2), ECHO, true)).isFalse();
   }
 
   @Test
@@ -151,7 +150,7 @@ class OwnResultsTest {
     disk.released = 100 << 20;
     disk.oldResults = 100 << 20;
 
-    assertThat(results.ranOut(JobSamples.job(1), false)).isTrue();
+    assertThat(results.ranOut(JobSamples.job(1), ECHO, false)).isTrue();
     assertThat(admits(1)).isTrue();
     assertThat(disk.released).isEqualTo(5 << 20);
     assertThat(disk.oldResults).isEqualTo(100 << 20);
