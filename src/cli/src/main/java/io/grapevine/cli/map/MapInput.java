@@ -107,13 +107,13 @@ record MapInput(Path file, long size, String name, String stem, String folderNam
                 : FileVisitResult.CONTINUE;
           }
 
+          // Links, special files and unreadable folders are listed too. Each then fails as a single
+          // input, without aborting the others.
           @Override
           public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-            return attributes.isRegularFile() ? add(file) : FileVisitResult.CONTINUE;
+            return add(file);
           }
 
-          // List an unreadable folder as if it were a file. It then fails later as a single input,
-          // without aborting the others.
           @Override
           public FileVisitResult visitFileFailed(Path file, IOException failure) {
             return add(file);

@@ -12,7 +12,9 @@ import io.grapevine.job.data.Digest;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
+import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -193,15 +195,25 @@ final class MapRun {
           "The file name is not valid in your locale's encoding. Rename the file, or set"
               + " LC_ALL=C.UTF-8 if its name is in UTF-8.");
     }
+    // A link could lead to a secret outside the folder, and reading a pipe could block forever.
+    if (Files.isSymbolicLink(input.file())) {
+      throw new FileFailedException(
+          "It is a symbolic link, and links inside a folder are not followed. Replace it with a"
+              + " copy or a hard link, or name the files themselves, as in videos/*.");
+    }
     readers.acquire();
     try {
-      return Upload.digestOf(input.file());
+      if (!Files.readAttributes(input.file(), BasicFileAttributes.class).isOther()) {
+        return Upload.digestOf(input.file());
+      }
     } catch (IOException failed) {
       throw new FileFailedException(
           "The file cannot be read (%s). Check its permissions.".formatted(failed));
     } finally {
       readers.release();
     }
+    throw new FileFailedException(
+        "It is not a regular file, but a pipe, a socket or a device. Leave it out of the inputs.");
   }
 
   private void complete(MapInput input, Entry planned) throws IOException, InterruptedException {
