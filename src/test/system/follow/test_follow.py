@@ -123,7 +123,7 @@ def test_worker_follows_a_branch_and_drains_before_each_change(tmp_path, cleanup
     commit("echo two >edition", library)
     mended = commit("sed -i s/missing/colorama/ tasks.py; git -C library pull -q")
     job = begin_job(mended)
-    assert not (checkout / "colorama").exists(), "the removed submodule hides the installed library"
+    assert not (checkout / "colorama/__init__.py").exists(), "the removed submodule hides the installed library"
 
     # Even a second SIGTERM lets the job finish.
     follow.terminate()
