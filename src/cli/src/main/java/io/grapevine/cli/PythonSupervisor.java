@@ -21,10 +21,11 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ExitCode;
-import sun.misc.Signal;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -41,6 +42,11 @@ final class PythonSupervisor {
   private static final String START =
       "import os, sys; sys.path.sort(key=lambda it: os.path.abspath(it) == os.getcwd()); from"
           + " grapevine._supervisor import main; main()";
+
+  /** Python kills its slots five seconds after it has stopped them, so it needs less than this. */
+  private static final Duration EXIT_LIMIT = Duration.ofSeconds(10);
+
+  private static final Duration NOTE_LIMIT = Duration.ofSeconds(1);
 
   /**
    * The status line that Python prints each time it has imported the modules.
@@ -148,22 +154,25 @@ final class PythonSupervisor {
             .directory(terminal.folder().toAbsolutePath().toFile())
             .redirectError(Redirect.INHERIT)
             .start();
-    Signal.handle(new Signal("HUP"), _ -> send(process, ""));
+    HangupSignal.handle(() -> send(process, ""));
     String line = process.inputReader(UTF_8).readLine();
     if (line == null) {
       throw new IOException(
           "The tasks did not start with %s. That interpreter needs the package grapevine-client and all of the tasks' dependencies. Set GRAPEVINE_PYTHON to use another interpreter."
               .formatted(python));
     }
+    AtomicBoolean isStopping = new AtomicBoolean();
     var _ =
         process
             .onExit()
             .thenRun(
                 () -> {
-                  terminal.note("The Python process has exited, so this worker is stopping.");
-                  System.exit(ExitCode.SOFTWARE);
+                  if (!isStopping.get()) {
+                    exit(terminal, "The Python process has exited, so this worker is stopping.");
+                  }
                 });
-    Closeable peer = starter.start(read(line));
+    AtomicReference<Closeable> peer = new AtomicReference<>(starter.start(read(line)));
+    Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(peer.get(), process, isStopping)));
     // During a restart, only this thread keeps the process alive.
     Thread.ofPlatform()
         .name("grapevine-reload")
@@ -178,23 +187,54 @@ final class PythonSupervisor {
   }
 
   private static void follow(
-      Process process, Closeable first, PeerStarter starter, Terminal terminal) {
+      Process process, AtomicReference<Closeable> peer, PeerStarter starter, Terminal terminal) {
     try {
-      Closeable peer = first;
+      boolean isRunning = true;
       for (String line; (line = process.inputReader(UTF_8).readLine()) != null; ) {
         Endpoints endpoints = read(line);
-        if (endpoints.step() == Step.STOP && peer != null) {
-          peer.close();
-          peer = null;
+        if (endpoints.step() == Step.STOP && isRunning) {
+          peer.get().close();
+          isRunning = false;
           send(process, "restart");
         } else if (endpoints.step() == Step.START) {
-          peer = starter.start(endpoints);
+          peer.set(starter.start(endpoints));
+          isRunning = true;
         }
       }
     } catch (IOException | RuntimeException failed) {
-      terminal.note("The worker failed to restart: " + failed.getMessage());
-      System.exit(ExitCode.SOFTWARE);
+      exit(terminal, "The worker failed to restart: " + failed.getMessage());
     }
+  }
+
+  /**
+   * Waits for the peer to drain, and then for Python to exit. Once this process has exited, systemd
+   * or a container runtime kills the slots, which would lose their buffered writes.
+   */
+  private static void stop(Closeable peer, Process python, AtomicBoolean isStopping) {
+    try {
+      peer.close();
+    } catch (IOException | IllegalStateException _) {
+      // The peer has stopped, but cannot remove its own shutdown hook during the shutdown.
+    }
+    isStopping.set(true);
+    try {
+      python.getOutputStream().close();
+      var _ = python.waitFor(EXIT_LIMIT);
+    } catch (IOException _) {
+      // Python has already exited.
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Exits with a failure, even if the note blocks because stderr is not being read. */
+  private static void exit(Terminal terminal, String note) {
+    try {
+      var _ = Thread.ofPlatform().daemon().start(() -> terminal.note(note)).join(NOTE_LIMIT);
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    }
+    System.exit(ExitCode.SOFTWARE);
   }
 
   private static void send(Process process, String line) {
