@@ -1,16 +1,19 @@
 """How a task is described, and how a plain form, as curl and Swagger UI send it, becomes its arguments."""
 
+import dataclasses
+import enum
 import json
 import math
 from collections.abc import Callable
 from pathlib import Path
-from typing import Any
+from typing import Annotated, Any, NamedTuple, TypedDict
 
+import pydantic
 import pytest
 from pydantic import BaseModel, Field
 
 from grapevine._errors import Mismatch
-from grapevine._forms import BINARY, FIELDS, Body
+from grapevine._forms import BINARY, FIELDS, JSON, Body
 from grapevine._signature import Signature
 from grapevine._slot import describe
 from grapevine._tasks import Task
@@ -79,14 +82,103 @@ def schemas_of(function: Callable[..., Any]) -> tuple[Any, Any]:
     return payload, result
 
 
-def test_a_schema_has_the_plain_defaults_of_parameters_and_the_type_of_the_result() -> None:
+def test_a_schema_has_the_numeric_defaults_of_parameters_and_the_type_of_the_result() -> None:
     def scan(page: Path = Path("/home/ada/a.png"), lang: str = "eng", dpi: int = 300) -> list[Path]:
         return [page]
 
     payload, result = schemas_of(scan)
 
-    assert [it.get("default") for it in payload["properties"].values()] == [None, "eng", 300]
+    assert [it.get("default") for it in payload["properties"].values()] == [None, None, 300]
     assert result == {"type": "array", "items": {"type": "string", "format": "path"}}
+
+
+SECRET = "made-up-token"
+
+
+class Keys(enum.StrEnum):
+    MAIL = SECRET
+
+
+@dataclasses.dataclass
+class Plain:
+    token: str = SECRET
+
+
+@pydantic.dataclasses.dataclass
+class Validated:
+    token: str = SECRET
+
+
+class Row(NamedTuple):
+    token: str = SECRET
+
+
+class Members(TypedDict):
+    token: Annotated[str, Field(default=SECRET)]
+
+
+class Account(BaseModel):
+    token: str = SECRET
+    key: str = Keys.MAIL
+    raw: bytes = SECRET.encode()
+    headers: dict[str, list[str]] = {"Authorization": [SECRET]}
+    inner: Plain = Plain()
+    retries: int = 3
+
+
+@pytest.mark.parametrize("is_single", [True, False])
+@pytest.mark.parametrize(
+    "annotation",
+    [str, Annotated[str, Field(default=SECRET)], Plain, Validated, Row, Members, list[Account] | None],
+)
+@pytest.mark.parametrize("default", [SECRET, Keys.MAIL])
+def test_description_has_no_string_default(annotation: Any, default: str, is_single: bool) -> None:
+    def one(value: Any = default) -> None: ...
+    def two(to: int, value: Any = default) -> None: ...
+
+    function: Any = one if is_single else two
+    function.__annotations__.update({"value": annotation, "return": annotation})
+
+    assert all(schemas_of(function))
+    assert SECRET not in repr(describe(Task(function, "any", None, False, {})))
+
+
+def test_schema_has_the_numeric_defaults_of_a_model() -> None:
+    def log_in(account: Account) -> None: ...
+
+    assert schemas_of(log_in)[0]["properties"]["retries"]["default"] == 3
+
+
+class Filter(BaseModel):
+    customer: int | None = None
+
+
+@pytest.mark.parametrize("annotation", [dict, dict | None, Any, Filter])
+@pytest.mark.parametrize("given", [{"where": {"customer": 17}}, {"where": None}, {}])
+def test_old_task_rejects_an_argument_that_it_lacks(annotation: Any, given: Any, tmp_path: Path) -> None:
+    def new(where: dict[str, int] | None = None, dry_run: bool = False) -> None: ...
+    def old(where: Any = ()) -> None: ...
+
+    old.__annotations__["where"] = annotation
+    with pytest.raises(Mismatch):
+        Signature(old).call(Signature(new).payload(**given, dry_run=True), tmp_path)
+
+
+def test_old_task_gets_its_dict_from_a_caller_that_omits_the_new_argument(tmp_path: Path) -> None:
+    def new(where: dict[str, int], dry_run: bool = False) -> None: ...
+    def old(where: dict[str, Any]) -> object:
+        return where
+
+    assert Signature(old).call(Signature(new).payload({"customer": 17}), tmp_path)() == {"customer": 17}
+
+
+def test_dict_may_have_the_name_of_its_parameter_as_a_key(tmp_path: Path) -> None:
+    def handle(event: dict[str, Any]) -> object:
+        return event
+
+    signature, nested = Signature(handle), {"event": {"id": 1}, "more": 2}
+    assert signature.call(signature.payload(nested), tmp_path)() == nested
+    assert signature.call(Body(JSON, [b'{"event": "push"}']), tmp_path)() == {"event": "push"}
 
 
 def test_a_default_of_infinity_leaves_the_schema_valid_json() -> None:

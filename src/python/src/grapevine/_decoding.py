@@ -15,6 +15,7 @@ from pydantic import BaseModel, PydanticUserError, TypeAdapter, ValidationError
 
 from grapevine._errors import Mismatch
 from grapevine._forms import FIELDS, Body, Layout, Place, pointer_of
+from grapevine._schema import PayloadSchema
 
 Schema = dict[str, Any]
 _PATHS = {"path", "file-path", "directory-path"}
@@ -88,7 +89,7 @@ class Decoder:
         self.schema: Schema = {}
         self.schema_error: Exception | None = None
         try:
-            self.schema = self.adapter.json_schema()
+            self.schema = self.adapter.json_schema(schema_generator=PayloadSchema)
         except Exception as error:
             # A type is usable without a schema, unless it refers to an undefined type.
             if getattr(error, "code", None) == "class-not-fully-defined":
@@ -97,6 +98,9 @@ class Decoder:
         are_files = [it.get("format") in {"binary", *_PATHS} for it in self._alternatives([self.schema])]
         self.may_be_file, self.is_file = any(are_files), all(are_files)
         self.is_untyped = {} in self._alternatives([self.schema])
+        self.may_be_object = any(
+            it.get("type", "object") == "object" for it in self._alternatives([self.schema])
+        )
         core = repr(self.adapter.core_schema)
         self.has_models = "'type': 'model'" in core or "'type': 'dataclass'" in core
         self.tags = set(re.findall(r"'discriminator': \[*'(\w+)'", core))

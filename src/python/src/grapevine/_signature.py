@@ -3,7 +3,9 @@
 With one parameter, the payload is the argument itself. With several, it is an object keyed by parameter name.
 A job may have been submitted before its task gained more parameters, so any other payload is passed as the
 first argument. For example, `"a"` and `{"text": "a"}` both match `def count(text: str, lang: str = "en")`.
-The result of another job is always passed as the first argument.
+Likewise, a caller may know more parameters than the worker. So an object that has the first parameter's name
+is read as named arguments, even if that is the only parameter. The result of another job is always passed as
+the first argument.
 """
 
 import contextlib
@@ -11,28 +13,21 @@ import inspect
 import json
 from annotationlib import Format
 from collections.abc import Callable
-from enum import Enum
 from inspect import Parameter
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any, Optional, get_type_hints
 
 from pydantic import PydanticUserError, TypeAdapter
-from pydantic.json_schema import GenerateJsonSchema
 
 from grapevine._content import encode, encode_arguments, is_open_file
 from grapevine._decoding import Decoder, Field, Upload, as_upload, parse
 from grapevine._errors import Mismatch
 from grapevine._forms import ARGUMENTS, BINARY, JSON, PIPED, Body, Layout
+from grapevine._schema import PayloadSchema, ResultSchema, public_default
 
 # Raised by an annotation whose type is imported only for type checkers, or is not installed.
 _UNDEFINED = NameError, AttributeError, ImportError
-
-
-class _ResultSchema(GenerateJsonSchema):
-    def datetime_schema(self, schema: Any) -> dict[str, Any]:
-        """Omits the date-time format, because it requires an offset and `datetime.now()` has none."""
-        return {"type": "string"}
 
 
 class Signature:
@@ -85,7 +80,8 @@ class Signature:
                 {"contentMediaType": BINARY} if only.is_file else only.schema | self._default_of(self._first)
             )
         schemas, definitions = TypeAdapter.json_schemas(
-            [(name, "validation", it.adapter) for name, it in self._decoders.items() if it.schema]
+            [(name, "validation", it.adapter) for name, it in self._decoders.items() if it.schema],
+            schema_generator=PayloadSchema,
         )
         return {
             "type": "object",
@@ -103,17 +99,14 @@ class Signature:
         return [it.schema_error for it in (*self._decoders.values(), self.result) if it.schema_error]
 
     def _default_of(self, name: str) -> dict[str, Any]:
-        """Returns a scalar default for the schema. A file's default is omitted, since it is a local path."""
-        default = self._signature.parameters[name].default
-        default = default.value if isinstance(default, Enum) else default
-        is_plain = isinstance(default, str | int | float) and not self._decoders[name].may_be_file
-        return {"default": default} if is_plain else {}
+        default = public_default(self._signature.parameters[name].default)
+        return {} if default is None else {"default": default}
 
     def result_schema(self) -> dict[str, Any]:
         """Returns the JSON Schema of the result, which is empty without an annotation."""
         if not self.result.schema:
             return {}
-        return self.result.adapter.json_schema(mode="serialization", schema_generator=_ResultSchema)
+        return self.result.adapter.json_schema(mode="serialization", schema_generator=ResultSchema)
 
     def payload(self, /, *args: Any, **kwargs: Any) -> Body:
         """Encodes a call. Defaults are omitted, so that a worker lacking a new parameter accepts it."""
@@ -121,7 +114,10 @@ class Signature:
 
     def _payload(self, named: dict[str, Any]) -> Body:
         if not named or not self._is_single:
-            return self._encode(named)
+            body, first = self._encode(named), self._decoders.get(self._first)
+            if named and first and first.may_be_object and named.get(self._first) is None:
+                body.media_type = ARGUMENTS  # An older worker could take this object for its first argument.
+            return body
         value, only = named[self._first], self._decoders[self._first]
         if only.may_be_file and (isinstance(value, Path | bytes) or is_open_file(value)):
             return encode(value)
@@ -152,7 +148,7 @@ class Signature:
             and (self._is_single or (first.has_models and not isinstance(value, dict)))
         ):
             return self._payload({self._first: value})
-        return self._encode(value) if value and self._looks_named(value) else encode(value)
+        return self._payload(value) if value and self._looks_named(value) else encode(value)
 
     def _encode(self, named: dict[str, Any]) -> Body:
         if not named:
@@ -202,7 +198,9 @@ class Signature:
             return {}
         if value == {} and not self._required and first and not _accepts(first, value, is_json):
             return {}  # The job was submitted before the task had any parameters.
-        if first and self._is_single and is_json:
+        if payload.essence == ARGUMENTS:
+            return self._decode(value, is_json)
+        if first and self._is_single and is_json and not (isinstance(value, dict) and self._first in value):
             return {self._first: first.decode(value, "payload", is_json)}
         if not first or self._looks_named(value):
             try:
