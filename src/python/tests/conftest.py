@@ -1,25 +1,26 @@
-import signal
+import contextlib
 import socket
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from pathlib import Path
 from typing import Any
 
 import pytest
 
 import peer_tasks
 from grapevine import Client, Task, _running, _tasks, testing
-from support import TESTS, Gate, Program, grapevine
-
-
-def pytest_configure() -> None:
-    # Under nohup the workers would ignore SIGHUP too, and never reload. They do not inherit a handler.
-    if signal.getsignal(signal.SIGHUP) == signal.SIG_IGN:
-        signal.signal(signal.SIGHUP, lambda *_: None)
+from support import TESTS, Gate, Program, Supervisor, grapevine
 
 
 @pytest.fixture
 def gate() -> Iterator[Gate]:
     with socket.create_server(("127.0.0.1", 0)) as server:
         yield Gate(server)
+
+
+@pytest.fixture
+def start(tmp_path: Path) -> Iterator[Callable[..., Supervisor]]:
+    with contextlib.ExitStack() as stack:
+        yield lambda *args, **env: stack.enter_context(contextlib.closing(Supervisor(tmp_path, *args, **env)))
 
 
 @pytest.fixture

@@ -89,12 +89,6 @@ def shared(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Supervisor]:
         yield supervisor.connect()
 
 
-@pytest.fixture
-def start(tmp_path: Path) -> Iterator[Start]:
-    with contextlib.ExitStack() as stack:
-        yield lambda *args, **env: stack.enter_context(contextlib.closing(Supervisor(tmp_path, *args, **env)))
-
-
 def test_task_can_be_called_directly() -> None:
     @task(concurrency=2)
     def direct(number: int) -> int:
@@ -619,7 +613,7 @@ def test_pool_of_django_is_checked_before_each_job(start: Start, tmp_path: Path)
     assert [run(supervisor, body).result for _ in range(3)] == [0, 1, 2]
 
 
-def test_hook_ends_before_its_slot_is_killed(start: Start) -> None:
+def test_hook_ends_before_its_slot_is_replaced(start: Start) -> None:
     hook = "from grapevine import around_job\n@around_job\ndef hook():\n try: yield\n finally: print(job.id)"
     answer = run(start(SCRIPT + hook).connect(), "raise OSError")
     assert (answer.error(), answer.log) == ("OSError", "job-1\n")
@@ -630,7 +624,8 @@ def test_slot_and_its_child_do_not_outlive_a_kill(start: Start, gate: Gate, vict
     supervisor = start(SCRIPT).connect()
     body = f"""
         held = connect({gate.port})
-        subprocess.Popen(["cat"], stdin=held)
+        signal.signal(signal.SIGINT, signal.SIG_IGN)
+        subprocess.Popen(["cat"], stdin=held, process_group=0)
         held.send(b".")
         ctypes.{"PyDLL" if victim == "peer" else "CDLL"}(None).pause()  # PyDLL holds the GIL.
     """
@@ -639,7 +634,7 @@ def test_slot_and_its_child_do_not_outlive_a_kill(start: Start, gate: Gate, vict
     waiter.connection.recv(1)
     if victim == "peer":
         supervisor.close()
-        assert "".join(supervisor.lines[1:]) == ""
+        assert [it for it in supervisor.lines[1:] if it and "was interrupted" not in it] == []
     else:
         supervisor.process.kill()
     waiter.await_end()

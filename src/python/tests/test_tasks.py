@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import sys
 from collections.abc import Iterator
 from typing import Any, assert_type
 
@@ -86,6 +87,34 @@ def test_two_functions_cannot_have_one_name() -> None:
 
     with pytest.raises(ValueError, match="Two functions"):
         task(name="taken")(lambda: None)
+
+
+@pytest.mark.parametrize("is_async", [False, True])
+def test_exit_is_a_success_only_with_zero_or_none(is_async: bool) -> None:
+    def leave(code: int | str | None) -> None:
+        sys.exit(code)
+
+    async def leave_later(code: int | str | None) -> None:
+        await asyncio.to_thread(leave, code)
+
+    function: Any = leave_later if is_async else leave
+    script = task(function)
+    assert [script.submit(code).result() for code in (0, None)] == [None, None]
+    for code in 3, "", "0":
+        with pytest.raises(JobFailed, match="^SystemExit"):
+            script.submit(code).result()
+
+
+def test_hook_sees_an_exit_with_zero_as_a_success() -> None:
+    seen = []
+
+    @around_job
+    def session() -> Iterator[None]:
+        yield
+        seen.append("commit")
+
+    task(name="script")(lambda: sys.exit(0)).submit().result()
+    assert seen == ["commit"]
 
 
 def test_hook_surrounds_each_job_and_cannot_suppress_its_error() -> None:

@@ -6,7 +6,7 @@ import re
 import signal
 import subprocess
 import time
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator, Callable, Iterator
 from pathlib import Path
 from typing import Any
 
@@ -129,7 +129,16 @@ def test_failed_import_ends_the_command_with_its_traceback(tmp_path: Path) -> No
         command.expect('tasks.py", line 1')
 
 
-def test_worker_joins_reloads_drains_hands_back_and_leaves_no_process(
+@pytest.fixture
+def nohup() -> Iterator[None]:
+    """Makes new processes ignore SIGHUP, as the command nohup does."""
+    usual = signal.signal(signal.SIGHUP, signal.SIG_IGN)
+    yield
+    signal.signal(signal.SIGHUP, usual)
+
+
+@pytest.mark.usefixtures("nohup")
+def test_worker_under_nohup_joins_reloads_drains_hands_back_and_leaves_no_process(
     peer: Program, client: Client, gate: Gate, tmp_path: Path
 ) -> None:
     with grapevine(peer.folder, "invite", "--member") as invite:
@@ -270,3 +279,49 @@ def test_worker_stops_although_the_reader_of_its_output_stalls(tmp_path: Path) -
             worker.process.wait(PATIENCE / 2)
         finally:
             worker.reading.set()
+
+
+def test_worker_exits_when_its_python_dies_although_the_reader_of_its_output_stalls(tmp_path: Path) -> None:
+    (tmp_path / "tasks.py").write_text(f"{LOUD}import os\n@task\ndef parent(): return os.getppid()")
+    settings = "--server.port=0", "--grapevine.access.open=true", *ON_LOOPBACK
+    with grapevine(tmp_path, "work", "tasks.py", *settings) as worker:
+        address = re.search(r"http://[^/ ]+", worker.expect("without a key"))
+        assert address
+        worker.reading.clear()
+        try:
+            with Client(address[0]) as client:
+                client.submit("loud", False).result(PATIENCE / 4)
+                os.kill(client.submit("parent").result(PATIENCE / 4), signal.SIGKILL)
+            assert worker.process.wait(PATIENCE / 4) == 1
+        finally:
+            worker.reading.set()
+
+
+BUFFERING = """
+import atexit, time
+from grapevine import task
+
+rows = []
+
+@atexit.register
+def save():
+    time.sleep(1)  # This is a slow upload, which a worker that does not wait would abandon.
+    with open("rows", "w") as file:
+        print(*rows, file=file)
+
+@task
+def record(row: str):
+    rows.append(row)
+"""
+
+
+def test_stopped_worker_exits_only_after_its_slots(tmp_path: Path) -> None:
+    (tmp_path / "tasks.py").write_text(BUFFERING)
+    with grapevine(tmp_path, "work", "tasks.py", "--server.port=0", *ON_LOOPBACK) as worker:
+        worker.expect("The web UI is at")
+        with Client(*((tmp_path / "data" / it).read_text() for it in ("address", "access.key"))) as client:
+            client.submit("record", "paid").result(PATIENCE)
+        worker.process.terminate()
+        worker.process.wait(PATIENCE)
+        assert (tmp_path / "rows").read_text() == "paid\n"
+    assert not [line for line in worker.lines if "Python process has exited" in line or "Exception" in line]

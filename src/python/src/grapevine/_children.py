@@ -12,7 +12,7 @@ from typing import Any, cast
 
 from grapevine._content import to_json, with_files
 from grapevine._forms import BINARY, CHILDREN, Body, Place, pointer_of
-from grapevine._running import job
+from grapevine._running import job, returning_at_exit
 from grapevine._signature import Signature
 
 # File timestamps are coarse, so a file younger than this can change again without a new timestamp.
@@ -80,7 +80,7 @@ def list_of(entries: list[tuple[dict[str, Any], Body]]) -> Body:
 
 def call_here(call: Callable[[], Any]) -> Any:
     with job._in_folder():
-        return awaited(call())
+        return awaited(returning_at_exit(call))
 
 
 def awaited(value: Any) -> Any:

@@ -5,30 +5,28 @@ import contextlib
 import importlib
 import logging
 import os
-import site
 import sys
-import sysconfig
+import time
 from collections.abc import Iterator
-from importlib.machinery import FrozenImporter, ModuleSpec, PathFinder, SourceFileLoader
-from importlib.util import spec_from_file_location
+from importlib.machinery import FrozenImporter, PathFinder
 from pathlib import Path
-from types import CodeType
 from typing import Any
 
 from grapevine._messages import Program
 from grapevine._running import hooks
+from grapevine._sources import PinnedSources
 from grapevine._tasks import Task, declared
 
 _OWN = "_project_"  # Prefix for a project module whose name clashes with an already imported module.
 
 
 def load(program: Program) -> list[Task[..., Any, Any]]:
-    """Returns the tasks to serve, and records the imported source code in `program.sources`."""
-    own_path = list(sys.path)
+    """Returns the tasks to serve, and records the imported source code in `program`."""
+    began, own_path = time.time(), list(sys.path)
     sys.path.insert(0, os.getcwd())
     names = [_name_of(Path(it)) if it.endswith(".py") else it for it in program.modules]
     clashes = _clashes(sys.path[: -len(own_path)])
-    sys.meta_path.insert(sys.meta_path.index(PathFinder), _PinnedSources(names, program.sources, clashes))
+    (finder := PinnedSources(names, program, clashes)).install()
     if clashes:
         _redirect_imports(clashes, program.sources)
     if os.environ.get("DJANGO_SETTINGS_MODULE"):
@@ -45,6 +43,7 @@ def load(program: Program) -> list[Task[..., Any, Any]]:
     if unknown := only - declared.keys():
         raise ImportError(f"There is no task {min(unknown)}. The tasks are {', '.join(declared)}.")
     _set_up_logging()
+    finder.end_load(began)
     return [task for task in declared.values() if not only or task.name in only]
 
 
@@ -85,35 +84,6 @@ def _name_of(file: Path) -> str:
     if name.partition(".")[0] in sys.modules:
         raise ImportError(f"A module named {name.partition('.')[0]} already exists. Rename {file}.")
     return name
-
-
-class _PinnedSources:
-    """Ensures that a replacement slot runs the same code as its predecessor, even if files have changed.
-
-    Only project code is pinned: the packages with the tasks, and everything not installed as a library.
-    """
-
-    def __init__(self, names: list[str], sources: dict[str, bytes], clashes: dict[str, str]) -> None:
-        self.clashes = clashes
-        self.packages, self.sources = {name.partition(".")[0] for name in names}, sources
-        libraries = sysconfig.get_path("stdlib"), site.getusersitepackages(), os.path.dirname(__file__)
-        self.libraries = tuple(it + os.sep for it in (*libraries, *site.getsitepackages()))
-
-    def find_spec(self, name: str, path: Any, target: Any = None) -> ModuleSpec | None:
-        file = self.clashes.get(name)
-        spec = spec_from_file_location(name, file) if file else PathFinder.find_spec(name, path)
-        if not spec or not isinstance(spec.loader, SourceFileLoader):
-            return spec
-        if spec.loader.path.startswith(self.libraries) and name.partition(".")[0] not in self.packages:
-            return spec
-        source = self.sources.setdefault(name, Path(spec.loader.path).read_bytes())
-
-        class Loader(SourceFileLoader):
-            def get_code(self, fullname: str) -> CodeType:
-                return self.source_to_code(source, self.path)
-
-        spec.loader = Loader(name, spec.loader.path)
-        return spec
 
 
 @contextlib.contextmanager

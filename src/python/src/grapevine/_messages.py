@@ -10,6 +10,8 @@ from pathlib import Path
 from grapevine._forms import Body
 
 LENGTH = struct.Struct("!Q")
+KILL_SECONDS = 5
+"""The time that a slot has to exit after it was stopped, or after its job was interrupted."""
 
 
 @dataclass
@@ -22,6 +24,8 @@ class Program:
     """The tasks to serve; empty for all."""
     sources: dict[str, bytes]
     """The source code of the project's modules, by name. The slot reads other modules from disk."""
+    loaded_at: float = 0
+    """The Unix time at which the first slot began to load this code, or 0 until that slot has finished."""
 
 
 @dataclass
@@ -44,7 +48,7 @@ class Ready:
     """A slot's first message, sent once it has imported the tasks."""
 
     tasks: dict[str, Description]
-    sources: dict[str, bytes]
+    program: Program
 
 
 @dataclass

@@ -3,7 +3,6 @@
 import asyncio
 import codecs
 import contextlib
-import dataclasses
 import hashlib
 import json
 import os
@@ -17,13 +16,24 @@ from collections.abc import Coroutine
 from typing import Any
 
 from grapevine._forms import Body
-from grapevine._messages import LENGTH, Call, Cause, Description, Failure, Program, Progress, Ready, frame
+from grapevine._messages import (
+    KILL_SECONDS,
+    LENGTH,
+    Call,
+    Cause,
+    Description,
+    Failure,
+    Program,
+    Progress,
+    Ready,
+    frame,
+)
 from grapevine._output import report, stderr
+from grapevine._programs import Programs
 
 MAX_LOG_LENGTH = 64 * 1024
 MAX_LINE_LENGTH = 16 * 1024
 CONTROL_CHARACTER = re.compile(r"[\x00-\x08\x0a-\x1f\x7f-\x9f]")
-KILL_SECONDS = 5
 MAX_IMPORT_BACKOFF_SECONDS = 60
 IMPORTING = "a new Python process is importing the tasks"
 
@@ -83,15 +93,14 @@ class Run:
         report(*(f"{self.call.task} {self.call.job} | {CONTROL_CHARACTER.sub(' ', it)}" for it in lines))
 
     def cancel(self) -> None:
-        """Interrupts the function, and kills its processes if it is still running five seconds later."""
+        """Interrupts the function, and kills its process if that has not exited five seconds later."""
         if not self.is_cancelled and not self.outcome.done():
             self.is_cancelled, self.slot.is_usable = True, False
-            self.slot.signal(signal.SIGINT)
-            asyncio.get_running_loop().call_later(KILL_SECONDS, self.slot.kill)
+            self.slot.interrupt()
 
 
 class Slot:
-    """A process that runs one job at a time. It leads a process group that includes its subprocesses."""
+    """A process that runs one job at a time. It leads a session that includes its subprocesses."""
 
     def __init__(self, number: int) -> None:
         self.number = number
@@ -128,6 +137,7 @@ class Slot:
         finally:
             theirs.close()
             os.close(output)
+        self._programs = Programs(self._process.pid)
         self._writer.write(frame(program))
         asyncio.get_running_loop().add_reader(self._output, self._read_output)
         self.ended = asyncio.create_task(self._await_end())
@@ -153,14 +163,24 @@ class Slot:
         with contextlib.suppress(ProcessLookupError):
             self._process.send_signal(signal.SIGQUIT)
 
+    def interrupt(self) -> None:
+        if not self.ended.done():
+            self._programs.include_descendants()
+            with contextlib.suppress(ProcessLookupError, PermissionError):
+                os.killpg(self._process.pid, signal.SIGINT)
+        self.stop()
+
+    def stop(self) -> None:
+        """Lets the process exit once it is idle, so that it closes its files. Kills it after five seconds."""
+        self.is_usable = False
+        with contextlib.suppress(OSError):
+            self._writer.write_eof()
+        asyncio.get_running_loop().call_later(KILL_SECONDS, self.kill)
+
     def kill(self) -> None:
         self.is_usable = False
-        self.signal(signal.SIGKILL)
-
-    def signal(self, number: int) -> None:
         if not self.ended.done():
-            with contextlib.suppress(ProcessLookupError, PermissionError):
-                os.killpg(self._process.pid, number)
+            self._programs.kill()
 
     async def _receive(self) -> Any:
         """Returns the next message after reading any earlier output, or a failure if the process exits."""
@@ -237,7 +257,7 @@ class Pool:
         has_raised = isinstance(outcome, Failure) and outcome.cause is Cause.ERROR
         is_tainted = run.is_cancelled or (has_raised and not slot.ready.tasks[run.call.task].keep_slot)
         if is_tainted or slot.jobs == self._max_jobs or slot not in self.slots:
-            slot.kill()
+            slot.stop()
         del self._busy[slot.number]
         run.outcome.set_result(outcome)
         end = (
@@ -250,7 +270,7 @@ class Pool:
     def replace_all(self, slots: list[Slot]) -> None:
         for old in self.slots:
             if old not in self._busy.values():
-                old.kill()
+                old.stop()
         self.slots = slots
 
 
@@ -262,6 +282,7 @@ class Pools:
         self.tasks: dict[str, Description] = {}
         self.by_path: dict[str, Pool] = {}
         self._loading = asyncio.Lock()
+        self._alive: set[Slot] = set()
 
     def version(self) -> str:
         """Returns a hash of the project's source code, which is the same on every machine with that code."""
@@ -272,8 +293,8 @@ class Pools:
         """Imports the modules in new slots, which then receive all new jobs. On failure, nothing changes."""
         async with self._loading:
             # The first import runs alone, so that only one process downloads a model or prints an error.
-            first = await self._start(0, dataclasses.replace(self.program, sources={}), may_change)
-            program = dataclasses.replace(self.program, sources=first.ready.sources)
+            first = await self._start(0, Program(self.program.modules, self.program.only, {}), may_change)
+            program = first.ready.program
             sizes = {
                 path_of(task): task.concurrency or self._shared_slots for task in first.ready.tasks.values()
             }
@@ -284,7 +305,7 @@ class Pools:
             slots = [first, *(other for other in others if isinstance(other, Slot))]
             if errors := [other for other in others if isinstance(other, BaseException)]:
                 for slot in slots:
-                    slot.kill()
+                    slot.stop()
                 raise errors[0]
             self.tasks, self.program = first.ready.tasks, program
             for path in self.by_path.keys() - sizes.keys():
@@ -295,11 +316,21 @@ class Pools:
                 for slot in pool.slots:
                     in_background(self._replace_at_end(pool, slot))
 
+    async def stop(self) -> None:
+        """Stops all slots, and waits until they have exited."""
+        for pool in self.by_path.values():
+            pool.slots = []
+        for slot in self._alive:
+            slot.stop()
+        await asyncio.gather(*(slot.ended for slot in self._alive))
+
     async def _start(self, number: int, program: Program, may_change: bool = False) -> Slot:
         slot = Slot(number)
         await slot.start(program)
+        self._alive.add(slot)
+        slot.ended.add_done_callback(lambda _: self._alive.discard(slot))
         if self.tasks and not may_change and layout(slot.ready.tasks) != layout(self.tasks):
-            slot.kill()
+            slot.stop()
             raise TasksChanged(
                 "The tasks' names, parameters or options have changed, which requires a restart."
             )
@@ -325,7 +356,7 @@ class Pools:
                 pool.slots[old.number], pool.obstacle = new, IMPORTING
                 in_background(self._replace_at_end(pool, new))
             else:
-                new.kill()
+                new.stop()
 
 
 def path_of(task: Description) -> str:

@@ -157,15 +157,36 @@ def run(signature: Signature, call: Call, finish: Callable[[Awaitable[Any]], Any
             function = None
             try:
                 function = signature.call(call.payload, call.folder)
-                value = function()
+                value = returning_at_exit(function)
                 return _result(finish(value) if inspect.isawaitable(value) else value, signature, call)
             except BaseException as error:
                 failure = failure_of(error, has_started=function is not None)
                 raise
-    except Exception as error:
+    except (Exception, SystemExit) as error:
         # An error in a hook's cleanup must not hide the original error, or make a permanent one retryable.
         return failure or failure_of(error)
     return failure or Failure("A hook suppressed an error raised by another hook.")
+
+
+def returning_at_exit(function: Callable[[], Any]) -> Any:
+    """Calls a task. An exit with 0, by which a script or a Click command ends, is a return of None."""
+
+    async def awaiting(awaitable: Awaitable[Any]) -> Any:
+        with _ignoring_successful_exit():
+            return await awaitable
+
+    with _ignoring_successful_exit():
+        value = function()
+        return awaiting(value) if inspect.isawaitable(value) else value
+
+
+@contextlib.contextmanager
+def _ignoring_successful_exit() -> Iterator[None]:
+    try:
+        yield
+    except SystemExit as exit:
+        if not isinstance(exit.code, int | None) or exit.code:
+            raise
 
 
 def _result(value: Any, signature: Signature, call: Call) -> Body:

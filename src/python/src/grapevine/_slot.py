@@ -2,14 +2,16 @@
 
 It takes two file descriptors as arguments: a socket to the supervisor, and a pipe that closes when the
 supervisor exits. Its stdout and stderr are redirected to another pipe, so the job's log also captures the
-output of native code and subprocesses.
+output of native code and subprocesses. At EOF on the socket, the slot exits like any Python program.
 """
 
 import asyncio
+import atexit
 import contextlib
 import faulthandler
 import inspect
 import json
+import multiprocessing.context
 import os
 import pickle
 import select
@@ -20,11 +22,13 @@ import threading
 from collections.abc import Callable, Iterator
 from typing import Any
 
+from grapevine._exiting import finish_files, prepare_exit
 from grapevine._forms import Body
 from grapevine._loading import load
-from grapevine._messages import LENGTH, Call, Description, Failure, Progress, Ready, frame
+from grapevine._messages import KILL_SECONDS, LENGTH, Call, Description, Failure, Progress, Ready, frame
 from grapevine._options import as_members
 from grapevine._paths import add_suffixes, link_open_files, write_result
+from grapevine._programs import Programs
 from grapevine._running import SLOT_PID, failure_of, hooks, job, run, trace_of
 from grapevine._tasks import Task, declared
 
@@ -32,12 +36,13 @@ PROGRESS_SECONDS = 0.25
 
 
 class Slot:
-    def __init__(self, connection: socket.socket) -> None:
-        self.connection = connection
+    def __init__(self, connection: socket.socket, lifeline: int) -> None:
+        self.connection, self.lifeline = connection, lifeline
         self.pid = os.getpid()
         self.sending = threading.Lock()
         self.messages = connection.makefile("rb")
         self.is_running = False
+        self.has_ended = threading.Event()
         # All jobs share one loop, so that async clients can be reused across jobs.
         self.loop = asyncio.new_event_loop()
 
@@ -47,7 +52,7 @@ class Slot:
         hooks.append(self.ending_forks)
         signal.signal(signal.SIGINT, self.interrupt)
         faulthandler.register(signal.SIGQUIT)
-        self.send(Ready(tasks, program.sources))
+        self.send(Ready(tasks, program))
         project = os.getcwd()
         while call := self.receive():
             asyncio.set_event_loop(self.loop)  # An earlier job may have unset it with `asyncio.run`.
@@ -86,6 +91,9 @@ class Slot:
         future = asyncio.ensure_future(awaitable, loop=self.loop)
         try:
             return self.loop.run_until_complete(future)
+        except SystemExit:
+            future.cancel()  # Another asyncio task has exited. This one must not resume during the next job.
+            raise
         except KeyboardInterrupt:
             if not future.cancel():
                 raise
@@ -107,12 +115,23 @@ class Slot:
             if latest:
                 self.connection.sendall(frame(Progress(*latest)))
 
-    def watch(self, lifeline: int) -> None:
-        """Sends progress until the supervisor exits, and then kills this process and its subprocesses."""
-        with contextlib.suppress(OSError):
-            while not select.select([lifeline], [], [], PROGRESS_SECONDS)[0]:
+    def watch(self) -> None:
+        """Sends progress until the slot ends. If the supervisor has died, stops the slot in its place."""
+        while not self.has_ended.wait(PROGRESS_SECONDS) and not self.is_orphan():
+            with contextlib.suppress(OSError):
                 self.send_progress()
-        os.killpg(0, signal.SIGKILL)
+        if self.is_orphan():
+            programs = Programs(self.pid)
+            if self.is_running:
+                programs.include_descendants()
+                os.killpg(0, signal.SIGINT)
+            has_ended = self.has_ended.wait(KILL_SECONDS)
+            programs.kill()
+            if not has_ended:
+                os.killpg(0, signal.SIGKILL)
+
+    def is_orphan(self) -> bool:
+        return bool(select.select([self.lifeline], [], [], 0)[0])
 
 
 def describe(task: Task[..., Any, Any]) -> Description:
@@ -158,10 +177,14 @@ def main() -> None:
     connection, lifeline = int(sys.argv[1]), int(sys.argv[2])
     sys.argv = ["grapevine"]
     os.set_inheritable(connection, False)
-    slot = Slot(socket.socket(fileno=connection))
+    slot = Slot(socket.socket(fileno=connection), lifeline)
     asyncio.set_event_loop(slot.loop)
     os.environ[SLOT_PID] = str(slot.pid)
-    threading.Thread(target=slot.watch, args=[lifeline], daemon=True).start()
+    # A fork server would give each pool the environment variables of the first job that used it. Unlike
+    # set_start_method, changing the default still lets an application choose its own method.
+    multiprocessing.context._default_context._default_context = multiprocessing.get_context("spawn")  # type: ignore[attr-defined]
+    atexit.register(finish_files)  # The first handler runs last.
+    (watcher := threading.Thread(target=slot.watch, daemon=True)).start()
     try:
         slot.serve()
     except BaseException as error:
@@ -172,4 +195,8 @@ def main() -> None:
             name = f" in {os.path.basename(error.filename)}, line {error.lineno}"
         with contextlib.suppress(OSError):
             slot.send(Failure(f"It raised {type(error).__name__}{name}."))
-    os._exit(1)  # Threads started by tasks must not keep the process alive.
+        sys.exit(1)
+    finally:
+        slot.has_ended.set()
+        watcher.join()  # Its frame would keep the tasks' modules alive, and so their files open.
+        prepare_exit()

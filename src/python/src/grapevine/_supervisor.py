@@ -2,8 +2,8 @@
 
 After the import and after each reload, it prints one line of JSON with its port, its secret, the tasks and
 their version. An empty line on stdin requests a reload. The line `restart` means that the peer has stopped,
-so the reload is allowed to change the tasks. At EOF on stdin, the supervisor and all its slots exit, so they
-never outlive the peer.
+so the reload is allowed to change the tasks. At EOF on stdin, the supervisor stops all its slots and exits,
+so that none of them is left without a peer.
 
 The protocol is the HTTP endpoint contract in docs/reference/work-types.md, except that files are passed as
 paths. A short job gets its result in the first response. A longer job gets a 202, and each poll then returns
@@ -25,11 +25,10 @@ from http import HTTPStatus
 from pathlib import Path
 
 from grapevine._forms import JSON, PIPED, Body
-from grapevine._messages import Call, Cause, Failure, Program
+from grapevine._messages import KILL_SECONDS, Call, Cause, Failure, Program
 from grapevine._output import report
 from grapevine._paths import read_payload
 from grapevine._pool import (
-    KILL_SECONDS,
     ImportFailed,
     Pool,
     Pools,
@@ -255,11 +254,15 @@ async def supervise(endpoints: Endpoints) -> None:
         if command := os.read(sys.stdin.fileno(), 1024):
             in_background(reload(endpoints, b"restart" in command))
         else:
+            asyncio.get_running_loop().remove_reader(sys.stdin)
             working.cancel()
 
     asyncio.get_running_loop().add_reader(sys.stdin, read_command)
     with contextlib.suppress(asyncio.CancelledError):
         await working
+    for run in endpoints.runs.values():
+        run.cancel()
+    await endpoints.pools.stop()
 
 
 def main() -> None:

@@ -15,7 +15,7 @@ from grapevine._client import Client, Job
 from grapevine._forms import Body
 from grapevine._option_types import Options
 from grapevine._options import as_members, checked_key, combined
-from grapevine._running import hooks, job
+from grapevine._running import SLOT_PID, hooks, job, returning_at_exit
 from grapevine._signature import Signature
 from grapevine._transport import complete
 
@@ -89,7 +89,7 @@ class Task[**P, Returned, R]:
             payload = complete(client._calls.job(job_id)._payload(self.name, folder))
             for hook in hooks:
                 stack.enter_context(hook())
-            return cast(R, awaited(self._signature().call(payload, folder)()))
+            return cast(R, awaited(returning_at_exit(self._signature().call(payload, folder))))
 
     async def submit_async(self, /, *args: P.args, **kwargs: P.kwargs) -> AsyncJob[R]:
         """Like `submit`, for asyncio."""
@@ -191,9 +191,15 @@ def task(
 
 
 def _is_same(one: Callable[..., Any], other: Callable[..., Any]) -> bool:
-    """Whether both are the same function. A module may be imported twice, as a script and by name."""
-    files = {inspect.getfile(inspect.unwrap(it)) for it in (one, other)}
-    return one.__name__ == other.__name__ and (one.__module__ == other.__module__ or len(files) == 1)
+    """Whether one function may replace the other under their task name."""
+    first, second = inspect.unwrap(one), inspect.unwrap(other)
+    is_same_file = inspect.getfile(first) == inspect.getfile(second)
+    if os.environ.get(SLOT_PID) != str(os.getpid()):
+        # Outside a worker, a notebook or a test may define a function again.
+        return one.__name__ == other.__name__ and (one.__module__ == other.__module__ or is_same_file)
+    # A module may be imported twice, such as under two names. It then has two namespaces.
+    is_same_code = is_same_file and first.__code__ == second.__code__
+    return one == other or (is_same_code and first.__globals__ is not second.__globals__)
 
 
 @overload
