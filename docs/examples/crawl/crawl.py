@@ -16,7 +16,11 @@ def scrape(urls):
     """Fetches the pages in one batch, reports the failures, and yields the results."""
     batch = api.post("batches", json={"type": "web-scrape", "items": [{"url": url} for url in urls]})
     results = api.get(f"batches/{batch.raise_for_status().json()['id']}/results?follow=true")
-    for line in map(json.loads, filter(None, results.raise_for_status().content.splitlines())):
+    # A proxy can hide that a download was cut, so count the lines that have their line feed.
+    lines = [line for line in results.raise_for_status().content.split(b"\n")[:-1] if line]
+    if len(lines) != len(urls):
+        sys.exit(f"The results are incomplete: {len(lines)} of {len(urls)} pages.")
+    for line in map(json.loads, lines):
         if "failure" in line:
             print(urls[line["item"] - 1], line["failure"]["detail"], file=sys.stderr)
         else:

@@ -279,6 +279,27 @@ class JobPageIT extends PageFixture {
   }
 
   @Test
+  void downloadThatAProxyHasCutIsNotSaved() {
+    browser.open(loginLink(KEY));
+    browser.click("New job");
+    browser.fill("More", "{\"text\":\"to be saved\"}");
+    browser.click("Submit");
+    browser.see("Succeeded after");
+    browser.see("Download");
+    browser.script(
+        """
+        const usual = fetch;
+        window.fetch = (address, options) =>
+          options.headers.Accept === '*/*' ? new Response('{"te') : usual(address, options);
+        """);
+
+    browser.click("Download");
+
+    browser.see("The download was cut short.");
+    browser.reload();
+  }
+
+  @Test
   void inputIsShownAtTheRequesterAndOnlyTheOutcomeElsewhere() {
     JobId job = submit("transcribe");
     browser.open(page("laptop") + "#/jobs/" + job);

@@ -18,6 +18,8 @@ import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.openqa.selenium.Keys;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -104,6 +106,57 @@ class PageListsIT extends PageFixture {
         .containsExactly(Duration.ofSeconds(77));
     browser.click("Jobs");
     browser.see("2 of 4 children");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"Results, -1", "Results, 22", "Results, 30", "Failures by reason, -3"})
+  void downloadOfResultLinesIsSavedOnlyIfItIsWhole(String section, int end) throws Exception {
+    String batch =
+        post("laptop", "batches", "{'type':'echo','items':[1,2,{'failure':'permanent'}]}");
+    browser.open(page("laptop") + "#/jobs/" + batch);
+    browser.see("Item result 1 1 2 2");
+    browser.see("1 × the payload");
+    String click =
+        """
+        HTMLAnchorElement.prototype.click = () => {};
+        window.saved = new Promise(resolve => (URL.createObjectURL = resolve));
+        [...document.querySelectorAll('h2')].find(it => it.textContent === '%s').nextSibling.click();
+        """
+            .formatted(section);
+    browser.script(click);
+    assertThat(browser.script("return saved.then(blob => blob.text())")).contains("{\"item\":3,");
+
+    cutResultLinesAt(end);
+    browser.script(click);
+
+    browser.see("The download was cut short.");
+    browser.reload();
+  }
+
+  @Test
+  void tableOfResultsIsNotDrawnFromACutList() throws Exception {
+    String batch = post("laptop", "batches", "{'type':'echo','items':[1,2]}", "Prefer", "wait=20");
+    browser.open(page("laptop"));
+    cutResultLinesAt(22);
+
+    browser.script("location.hash = '#/jobs/%s'".formatted(batch));
+
+    browser.see("The download was cut short.");
+    browser.script("window.fetch = usualFetch");
+    browser.see("Item result 1 1 2 2");
+  }
+
+  /** Acts as a proxy that hides a break. A negative position counts from the end. */
+  private void cutResultLinesAt(int end) {
+    browser.script(
+        """
+        window.usualFetch = fetch;
+        window.fetch = async (address, options) => {
+          const answer = await usualFetch(address, options);
+          return address.includes('/results') ? new Response((await answer.text()).slice(0, %d)) : answer;
+        };
+        """
+            .formatted(end));
   }
 
   @Test

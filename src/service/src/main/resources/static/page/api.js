@@ -164,6 +164,20 @@ export async function getBlob(path, parameters, signal) {
   return (await send('GET', path, { parameters, signal, headers: { Accept: '*/*' } })).blob();
 }
 
+/** Throws unless a download is complete. A proxy may end a response properly although the peer's response was cut. */
+export function requireComplete(isComplete) {
+  if (!isComplete) {
+    throw new Problem(502, { detail: 'The download was cut short. Try again.' });
+  }
+}
+
+/** Fetches a payload, a result or one of their files, and checks that it has the expected size. */
+export async function getStored({ path, size }, signal) {
+  const blob = await getBlob(path, {}, signal);
+  requireComplete(blob.size === size);
+  return blob;
+}
+
 /** Returns a random 128-bit value in hex. */
 export function uniqueKey() {
   return [...crypto.getRandomValues(new Uint8Array(16))].map(byte => byte.toString(16).padStart(2, '0')).join('');

@@ -1,6 +1,6 @@
 // The results of a job's children as a table, and their failures grouped by reason.
 
-import { decoderFor, getBlob, send } from './api.js';
+import { decoderFor, get, getBlob, requireComplete, send } from './api.js';
 import { h, render } from './dom.js';
 import { downloadButton } from './files.js';
 import { count, exactly, plural } from './format.js';
@@ -11,10 +11,12 @@ const INTERVAL = 1000;
 const MAX_RESULTS = 200;
 const MAX_REASONS = 20;
 const MAX_EXAMPLES = 20;
+const NEWLINE = 10;
+
+const pathOf = id => `batches/${encodeURIComponent(id)}/results`;
 
 /** Appends the failures and results to the element, and keeps them up to date. "counts" returns the latest child counts. */
 export function showChildResults(element, id, counts, signal) {
-  const path = `batches/${encodeURIComponent(id)}/results`;
   const parts = { failures: h('section'), results: h('section') };
 
   /** Reloads a section whenever its version changes. The polling interval grows with the load time, which is long for large batches. */
@@ -25,7 +27,7 @@ export function showChildResults(element, id, counts, signal) {
       const latest = version();
       if (latest !== drawn && !document.hidden) {
         try {
-          render(part, await read());
+          render(part, await read(latest));
           drawn = latest;
         } catch (failure) {
           if (failure.status) {
@@ -41,18 +43,21 @@ export function showChildResults(element, id, counts, signal) {
   follow(
     parts.failures,
     () => counts().failed,
-    async () => failures(path, await readItems(path, { failed: true, signal })),
+    async least => failures(id, await readItems(id, { failed: true, least, signal })),
   );
   follow(
     parts.results,
     () => Math.min(counts().succeeded, MAX_RESULTS),
-    async () => results(path, await readItems(path, { failed: false, most: MAX_RESULTS, signal })),
+    async least => results(id, await readItems(id, { failed: false, least, most: MAX_RESULTS, signal })),
   );
 }
 
-/** Reads the results of either the failed or the successful items. Stops after "most" items, because a batch can be gigabytes. */
-async function readItems(path, { failed, most = Infinity, signal }) {
-  const response = await send('GET', path, { parameters: { failed }, headers: { Accept: '*/*' }, signal });
+/**
+ * Reads the results of either the failed or the successful items, of which "least" are known to exist. Stops after "most" items, because a
+ * batch can be gigabytes.
+ */
+async function readItems(id, { failed, least, most = Infinity, signal }) {
+  const response = await send('GET', pathOf(id), { parameters: { failed }, headers: { Accept: '*/*' }, signal });
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
   let items = [];
   let rest = '';
@@ -71,7 +76,24 @@ async function readItems(path, { failed, most = Infinity, signal }) {
     );
   }
   await reader.cancel();
+  requireComplete(items.length >= least);
   return items.slice(0, most);
+}
+
+/** Fetches the lines of all items or of the failed ones, and checks that there is one for each item that had ended before. */
+async function download(id, { failed }) {
+  const { children } = await get('jobs/' + encodeURIComponent(id));
+  const blob = await getBlob(pathOf(id), { failed });
+  const reader = blob.stream().getReader();
+  let lines = 0;
+  for (let piece = await reader.read(); !piece.done; piece = await reader.read()) {
+    for (let at = piece.value.indexOf(NEWLINE); at >= 0; at = piece.value.indexOf(NEWLINE, at + 1)) {
+      lines++;
+    }
+  }
+  // More items may have ended since, so the count alone does not rule out half a line.
+  requireComplete(lines >= children.failed + (failed ? 0 : children.succeeded) && (await blob.slice(-1).text()) === '\n');
+  return blob;
 }
 
 /** The grouping key of a failure. URLs and numbers are ignored, except for HTTP status codes. */
@@ -81,11 +103,11 @@ const reasonOf = ({ failure }) =>
     .replace(/https?:\S+/g, '')
     .replace(/((?:status|HTTP|answered) \d{3})|\d+/g, '$1');
 
-function failures(path, lines) {
+function failures(id, lines) {
   const reasons = [...Map.groupBy(lines, reasonOf)].sort(([, one], [, other]) => other.length - one.length);
   return (
     lines.length > 0 && [
-      section('Failures by reason', () => getBlob(path, { failed: true }), 'failures.ndjson'),
+      section('Failures by reason', () => download(id, { failed: true }), 'failures.ndjson'),
       reasons.slice(0, MAX_REASONS).map(([reason, all]) =>
         h(
           'details',
@@ -108,11 +130,11 @@ function failures(path, lines) {
   );
 }
 
-function results(path, lines) {
+function results(id, lines) {
   const records = lines.sort((one, other) => one.item - other.item).map(columns);
   return (
     lines.length > 0 && [
-      section('Results', () => getBlob(path), 'results.ndjson'),
+      section('Results', () => download(id, { failed: false }), 'results.ndjson'),
       lines.length === MAX_RESULTS && h('p', { class: 'quiet' }, `Showing the first ${MAX_RESULTS}. The download includes all results.`),
       h(
         'div',

@@ -1,7 +1,7 @@
 // A job's stored files, each with a download link and, for images, audio and video, a preview. Media types come from untrusted workers, so
 // only types that cannot contain scripts are previewed: never SVG, other XML or HTML.
 
-import { getBlob, plainLink, send } from './api.js';
+import { getStored, plainLink, requireComplete, send } from './api.js';
 import { h } from './dom.js';
 import { bytes, plural } from './format.js';
 import { action } from './parts.js';
@@ -41,7 +41,7 @@ export async function fileView(file, signal, isEager = true) {
   const type = essence(file.mediaType);
   const hasPreview =
     !gone && size > 0 && (PICTURE.test(type) ? size <= LARGE : PLAYABLE.test(type) && (size <= LARGE || Boolean(plainLink(path))));
-  const draw = () => (PICTURE.test(type) ? picture : player)(path, type, saveAs, signal);
+  const draw = () => (PICTURE.test(type) ? picture : player)(file, type, saveAs, signal);
   const shown = hasPreview && isEager && size <= SMALL && (await draw().catch(() => false));
   const button =
     hasPreview &&
@@ -71,8 +71,8 @@ export async function fileView(file, signal, isEager = true) {
 }
 
 /** Renders an image from a data URL. A blob URL would share this page's origin, so a document opened from it could read the token. */
-async function picture(path, type, alt, signal) {
-  const blob = new Blob([await getBlob(path, {}, signal)], { type });
+async function picture(file, type, alt, signal) {
+  const blob = new Blob([await getStored(file, signal)], { type });
   const reader = new FileReader();
   await new Promise(resolve => {
     reader.onloadend = resolve;
@@ -82,8 +82,8 @@ async function picture(path, type, alt, signal) {
 }
 
 /** Renders audio or video, which is too large for a data URL. The blob has the validated type, so it cannot be opened as HTML. */
-async function player(path, type, name, signal) {
-  const src = plainLink(path) ?? URL.createObjectURL(new Blob([await getBlob(path, {}, signal)], { type }));
+async function player(file, type, name, signal) {
+  const src = plainLink(file.path) ?? URL.createObjectURL(new Blob([await getStored(file, signal)], { type }));
   signal.addEventListener('abort', () => URL.revokeObjectURL(src));
   return Object.assign(h(type.split('/')[0], { controls: true, preload: 'metadata', 'aria-label': name, onerror: noPreview }), { src });
 }
@@ -99,7 +99,7 @@ function download(name, path, size) {
     return h('a', { class: 'link', href: plainLink(path), download: name }, 'Download');
   }
   if (size <= LARGE || !window.showSaveFilePicker) {
-    return downloadButton(name, () => getBlob(path));
+    return downloadButton(name, () => getStored({ path, size }));
   }
   return action(
     'Download',
@@ -109,11 +109,23 @@ function download(name, path, size) {
         .catch(failure => (failure.name === 'AbortError' ? null : Promise.reject(failure)));
       if (target) {
         const response = await send('GET', path, { headers: { Accept: '*/*' } });
-        await response.body.pipeTo(await target.createWritable());
+        await response.body.pipeThrough(expecting(size)).pipeTo(await target.createWritable());
       }
     },
     { class: 'link' },
   );
+}
+
+/** A stream that passes its bytes on, and fails at the end unless there were exactly "size" of them. */
+function expecting(size) {
+  let received = 0;
+  return new TransformStream({
+    transform(chunk, controller) {
+      received += chunk.length;
+      controller.enqueue(chunk);
+    },
+    flush: () => requireComplete(received === size),
+  });
 }
 
 /** A button that downloads the blob returned by "read". */

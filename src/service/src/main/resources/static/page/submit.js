@@ -1,6 +1,6 @@
 // The form for submitting a job: the payload as form fields or JSON, its files, and advanced options.
 
-import { call, get, getBlob, uniqueKey } from './api.js';
+import { call, get, getStored, uniqueKey } from './api.js';
 import { readStored } from './content.js';
 import { isDashboard } from './dashboard.js';
 import { h, render } from './dom.js';
@@ -115,7 +115,7 @@ async function post({ type, json, files, options, earlier, key, onProgress }) {
     });
   if (!entries.length) {
     return earlier?.raw
-      ? upload(await getBlob(earlier.raw.path), earlier.raw.mediaType)
+      ? upload(await getStored(earlier.raw), earlier.raw.mediaType)
       : earlier?.mediaType
         ? upload(json, earlier.mediaType)
         : call('POST', 'jobs', { body: requestBody(type, json, options), headers });
@@ -123,7 +123,7 @@ async function post({ type, json, files, options, earlier, key, onProgress }) {
   const uploadForm = all => upload(multipart(json, all, essence(earlier?.mediaType) === FIELDS));
   const withBytes = async ([place, file]) => [
     place,
-    file.digest ? new File([await getBlob(file.path)], file.name, { type: file.mediaType }) : file,
+    file.digest ? new File([await getStored(file)], file.name, { type: file.mediaType }) : file,
   ];
   // An administrator can read another client's files but cannot reference them by digest, so fall back to uploading them.
   return uploadForm(entries).catch(async wrong =>

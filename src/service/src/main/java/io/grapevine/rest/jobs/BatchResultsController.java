@@ -15,6 +15,7 @@ import io.grapevine.job.data.JsonText;
 import io.grapevine.job.data.LineSeparators;
 import io.grapevine.limits.Comparables;
 import io.grapevine.rest.ApiClient;
+import io.grapevine.rest.ClientConnection;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.access.AccessLevel;
 import io.grapevine.rest.access.Requires;
@@ -60,6 +61,7 @@ final class BatchResultsController {
       @RequestParam @Min(1) @Nullable Integer after,
       HttpMethod method,
       ApiClient client,
+      ClientConnection connection,
       HttpServletResponse response)
       throws IOException, InterruptedException {
     Job parent =
@@ -79,6 +81,13 @@ final class BatchResultsController {
       } else {
         var _ = writeAfter(id, sent, failed, response.getOutputStream());
       }
+    }
+    // A parent is deleted before its children, so no line is missing if it still exists.
+    if (store.find(id).isEmpty()) {
+      if (!response.isCommitted()) {
+        throw Parameters.batchNotFound(id.toString());
+      }
+      connection.abort();
     }
   }
 

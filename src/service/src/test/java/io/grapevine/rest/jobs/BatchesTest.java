@@ -2,6 +2,7 @@ package io.grapevine.rest.jobs;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
@@ -40,6 +41,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 
 class BatchesTest extends RestTest {
@@ -342,6 +345,34 @@ class BatchesTest extends RestTest {
         new JobTrees.Ended(JobSamples.job(3), 3, 3, failure, success.result()));
 
     assertThat(get("/api/v1/batches/" + ID + "/results?failed=true").body()).isEqualTo(failures);
+  }
+
+  @Test
+  void batchThatIsDeletedBeforeAnyLineIsSentIsNotFound() throws Exception {
+    givenBatchThatIsDeletedAfterItsFirstResult("7");
+
+    problem(get("/api/v1/batches/" + ID + "/results"), 404, "batch-not-found", "Batch not found");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, 100000", "true, 100000", "true, 1"})
+  void downloadBreaksIfItsBatchIsDeleted(boolean follow, int digits) {
+    givenBatchThatIsDeletedAfterItsFirstResult("7".repeat(digits));
+
+    assertThatIOException()
+        .isThrownBy(() -> get("/api/v1/batches/" + ID + "/results?follow=" + follow));
+  }
+
+  private void givenBatchThatIsDeletedAfterItsFirstResult(String json) {
+    service.given(submitted(ID));
+    service.givenTrees(
+        new StubJobTrees() {
+          @Override
+          public List<Ended> endedAfter(JobId parent, int sequence) {
+            service.reset();
+            return List.of(FakeCoordinationService.child(1, json));
+          }
+        });
   }
 
   @Test

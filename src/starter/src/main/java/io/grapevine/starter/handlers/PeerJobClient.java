@@ -343,10 +343,6 @@ public final class PeerJobClient implements JobClient, SmartLifecycle {
   @Override
   public List<BatchItemResult> items(JobId batch) {
     awaitArrival(batch);
-    var _ =
-        stored(batch)
-            .filter(it -> it.spec().isBatch() || it.isParent())
-            .orElseThrow(() -> unknown(batch));
     List<BatchItemResult> items = new ArrayList<>();
     List<JobTrees.Ended> page;
     do {
@@ -354,6 +350,11 @@ public final class PeerJobClient implements JobClient, SmartLifecycle {
       page.forEach(
           it -> items.add(new ClientViews.Item(it, () -> view(it.job(), it.result().get()))));
     } while (!page.isEmpty());
+    // This check comes last, because a deletion between two pages would shorten the list.
+    var _ =
+        stored(batch)
+            .filter(it -> it.spec().isBatch() || it.isParent())
+            .orElseThrow(() -> unknown(batch));
     items.sort(Comparator.comparingInt(BatchItemResult::index));
     return items;
   }
