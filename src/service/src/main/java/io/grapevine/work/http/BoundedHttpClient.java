@@ -30,7 +30,6 @@ import org.apache.hc.core5.http.ClassicHttpResponse;
 import org.apache.hc.core5.http.HttpException;
 import org.apache.hc.core5.http.HttpHost;
 import org.apache.hc.core5.http.config.Http1Config;
-import org.apache.hc.core5.http.impl.io.DefaultHttpResponseParserFactory;
 import org.apache.hc.core5.http.io.HttpClientResponseHandler;
 import org.apache.hc.core5.http.io.SocketConfig;
 import org.apache.hc.core5.io.Closer;
@@ -70,6 +69,11 @@ public final class BoundedHttpClient implements AutoCloseable {
 
   private static HttpClientConnectionManager connections(
       SSLContext tls, Timeout connectTimeout, int maxConnections) {
+    Http1Config limits =
+        Http1Config.custom()
+            .setMaxLineLength(MAX_HEADER_LINE_LENGTH)
+            .setMaxHeaderCount(MAX_HEADER_COUNT)
+            .build();
     return PoolingHttpClientConnectionManagerBuilder.create()
         // This empty resolver fails if the library ever tries to resolve a name by itself.
         .setDnsResolver(new InMemoryDnsResolver())
@@ -86,14 +90,9 @@ public final class BoundedHttpClient implements AutoCloseable {
         .setDefaultTlsConfig(TlsConfig.custom().setHandshakeTimeout(connectTimeout).build())
         .setConnectionFactory(
             ManagedHttpClientConnectionFactory.builder()
-                .responseParserFactory(
-                    new DefaultHttpResponseParserFactory(new LenientParser(), null))
+                .responseParserFactory(_ -> new ResponseHeadParser(limits))
                 .incomingContentLengthStrategy(LenientParser.LENGTH)
-                .http1Config(
-                    Http1Config.custom()
-                        .setMaxLineLength(MAX_HEADER_LINE_LENGTH)
-                        .setMaxHeaderCount(MAX_HEADER_COUNT)
-                        .build())
+                .http1Config(limits)
                 .build())
         .build();
   }

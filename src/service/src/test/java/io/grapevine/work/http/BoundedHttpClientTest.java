@@ -1,5 +1,6 @@
 package io.grapevine.work.http;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -16,6 +17,8 @@ import javax.net.ssl.SSLContext;
 import org.apache.hc.client5.http.classic.methods.HttpGet;
 import org.apache.hc.core5.http.HttpResponse;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class BoundedHttpClientTest {
   private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -55,6 +58,29 @@ class BoundedHttpClientTest {
       }
 
       assertThatThrownBy(exchange::get).cause().isExactlyInstanceOf(SocketException.class);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "HTTP/1.1 200 OK",
+        "HTTP/1.1 200 OK\r\nContent-Le",
+        "HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\n",
+        "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nhalf",
+        "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n4\r\nhalf\r\n"
+      })
+  void responseThatBreaksOffFailsTheExchange(String start) throws Exception {
+    try (var server = new RawServer((_, out) -> out.write(start.getBytes(UTF_8)));
+        var client = new BoundedHttpClient(SSLContext.getDefault(), LIMIT, 1)) {
+      HttpUrl url = HttpUrl.parse(server.url("/"));
+      List<InetAddress> addresses = List.of(InetAddress.ofLiteral("127.0.0.1"));
+
+      assertThatIOException()
+          .isThrownBy(
+              () ->
+                  client.exchange(
+                      url, addresses, url.request("GET"), LIMIT, it -> Responses.body(it, 99)));
     }
   }
 
