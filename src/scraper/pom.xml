@@ -28,6 +28,9 @@
       <exclusions><exclusion><groupId>commons-io</groupId><artifactId>commons-io</artifactId></exclusion></exclusions>
     </dependency>
 
+    <!-- Legacy charsets, which the Java runtime of the Python package lacks -->
+    <dependency><groupId>com.ibm.icu</groupId><artifactId>icu4j-charset</artifactId><version>78.3</version><scope>runtime</scope></dependency>
+
     <!-- Test helpers -->
     <dependency><groupId>io.grapevine</groupId><artifactId>grapevine-libp2p</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.grapevine</groupId><artifactId>grapevine-protocol</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>

@@ -2,6 +2,7 @@ package io.grapevine.scraper;
 
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.zip.GZIPInputStream;
@@ -10,7 +11,7 @@ import java.util.zip.GZIPInputStream;
  * The bytes of a page, up to a limit.
  *
  * @param bytes the content, which must not be changed
- * @param truncated whether reading stopped early, because of an I/O error or the size limit
+ * @param truncated whether reading stopped at the size limit
  */
 @SuppressWarnings("ArrayRecordComponent") // Bodies are never compared.
 record Body(byte[] bytes, boolean truncated) {
@@ -23,11 +24,18 @@ record Body(byte[] bytes, boolean truncated) {
   private static final int MAX_EMPTY_GZIP_MEMBERS = 100;
 
   /**
-   * Reads a stream until it ends, fails or reaches {@code maxSize} bytes.
+   * Reads a stream until it ends or reaches {@code maxSize} bytes.
    *
-   * @throws IOException if reading fails before the first byte
+   * @throws IOException if it breaks off before that
    */
   static Body read(InputStream in, int maxSize) throws IOException {
+    return read(in, maxSize, /* isCut= */ false);
+  }
+
+  /**
+   * @param isCut whether the size limit has cut the stream's source, so that it ends prematurely
+   */
+  private static Body read(InputStream in, int maxSize, boolean isCut) throws IOException {
     var kept = new ByteArrayOutputStream();
     byte[] buffer = new byte[16 << 10];
     try {
@@ -38,13 +46,12 @@ record Body(byte[] bytes, boolean truncated) {
           return new Body(kept.toByteArray(), true);
         }
       }
-      return new Body(kept.toByteArray(), false);
-    } catch (IOException broken) {
-      if (kept.size() == 0) {
-        throw broken;
+    } catch (EOFException premature) {
+      if (!isCut) {
+        throw premature;
       }
-      return new Body(kept.toByteArray(), true);
     }
+    return new Body(kept.toByteArray(), isCut);
   }
 
   /** Decompresses gzip (RFC 1952), with the same rules as {@link #read}. */
@@ -63,8 +70,7 @@ record Body(byte[] bytes, boolean truncated) {
             return count;
           }
         }) {
-      Body plain = read(in, maxSize);
-      return new Body(plain.bytes, plain.truncated || truncated);
+      return read(in, maxSize, truncated);
     }
   }
 }

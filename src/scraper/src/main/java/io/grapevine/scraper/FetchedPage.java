@@ -8,20 +8,17 @@ import io.grapevine.work.http.Responses;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
-import java.nio.charset.Charset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.apache.hc.core5.http.ClassicHttpResponse;
 import org.apache.hc.core5.http.Header;
 import org.apache.hc.core5.http.HttpHeaders;
-import org.jspecify.annotations.Nullable;
 
 /**
  * An HTTP response to a page request: either the page or a redirect. It can have any status code.
@@ -36,8 +33,8 @@ record FetchedPage(HttpUrl address, int statusCode, Map<String, List<String>> he
   private static final Pattern OTHER_TEXT =
       Pattern.compile("(?i)text/|application/([\\w.-]+\\+)?(json|xml)\\b");
   private static final Pattern XML = Pattern.compile("(?i)\\w+/([\\w.-]+\\+)?xml\\b");
-  private static final Pattern UNSUPPORTED_CODING = Pattern.compile("(?i)br|deflate|zstd|.*,.*");
-  private static final Pattern CHARSET = Pattern.compile("(?i)charset=[\"']?(\\w[\\w.:-]*)");
+  private static final Pattern UNSUPPORTED_CODING =
+      Pattern.compile("(?i)br|deflate|zstd|(x-)?compress|.*,.*");
 
   FetchedPage {
     Map<String, List<String>> byName = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
@@ -50,8 +47,7 @@ record FetchedPage(HttpUrl address, int statusCode, Map<String, List<String>> he
    *
    * @param maxSize the maximum size of the body in bytes, both as sent and after decompression
    * @param readsAnyType whether to read the body even if its content type is not text
-   * @throws IOException if the connection fails before the first byte of the body, or the body
-   *     cannot be decompressed
+   * @throws IOException if the body breaks off, or cannot be decompressed
    */
   static FetchedPage read(
       HttpUrl address, ClassicHttpResponse response, int maxSize, boolean readsAnyType)
@@ -93,12 +89,6 @@ record FetchedPage(HttpUrl address, int statusCode, Map<String, List<String>> he
 
   boolean isText() {
     return isHtml() || OTHER_TEXT.matcher(header(HttpHeaders.CONTENT_TYPE)).lookingAt();
-  }
-
-  /** Returns the charset from the Content-Type header, or null if it is absent or unsupported. */
-  @Nullable Charset charset() {
-    Matcher label = CHARSET.matcher(header(HttpHeaders.CONTENT_TYPE));
-    return label.find() ? Charset.forName(label.group(1), null) : null;
   }
 
   /** The value of a header, or all its values separated by commas; empty if it is missing. */

@@ -1,11 +1,10 @@
 package io.grapevine.scraper;
 
-import static java.util.concurrent.TimeUnit.NANOSECONDS;
-
 import io.grapevine.job.data.WellFormedText;
 import io.grapevine.work.WorkContext;
 import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.http.BoundedHttpClient;
+import io.grapevine.work.http.ExchangeTimeoutException;
 import io.grapevine.work.http.HttpUrl;
 import io.grapevine.work.http.NameResolver;
 import io.grapevine.work.http.TargetAddresses;
@@ -19,7 +18,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
@@ -149,14 +147,6 @@ final class PageFetcher implements AutoCloseable {
 
     int maxSize = page.maxSize(config);
     Duration time = Duration.ofNanos(Math.max(1, deadline - System.nanoTime()));
-    // Some responses never end. Cancel shortly before the timeout, and keep the bytes received so
-    // far.
-    Duration softTimeout = time.multipliedBy(9).dividedBy(10);
-    long cutAt = System.nanoTime() + softTimeout.toNanos();
-    CompletableFuture<Void> cut = new CompletableFuture<>();
-    var _ =
-        cut.completeOnTimeout(null, softTimeout.toNanos(), NANOSECONDS)
-            .thenRunAsync(request::cancel);
     try {
       // Some sites serve robots.txt with the wrong content type, but its rules still apply.
       return client.exchange(
@@ -166,20 +156,15 @@ final class PageFetcher implements AutoCloseable {
           time,
           response -> FetchedPage.read(target, response, maxSize, isRobots));
     } catch (IOException broken) {
-      throw System.nanoTime() - cutAt >= 0 ? late(target) : failed(target, broken);
-    } finally {
-      cut.cancel(false);
+      throw failed(target, broken);
     }
-  }
-
-  private WorkFailedException late(HttpUrl target) {
-    return WorkFailedException.unreachable(
-        "%s did not finish loading within %s".formatted(target, config.fetchTimeout()));
   }
 
   private WorkFailedException failed(HttpUrl target, IOException broken) {
     String why =
         switch (broken) {
+          case ExchangeTimeoutException _ ->
+              "did not finish loading within " + config.fetchTimeout();
           case ConnectTimeoutException late ->
               "did not accept a connection within " + CONNECT_TIMEOUT;
           case ConnectException refused -> "accepts no connections";

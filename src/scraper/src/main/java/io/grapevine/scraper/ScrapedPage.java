@@ -1,28 +1,18 @@
 package io.grapevine.scraper;
 
-import static java.nio.charset.StandardCharsets.UTF_16BE;
-import static java.nio.charset.StandardCharsets.UTF_16LE;
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.sun.management.ThreadMXBean;
 import io.grapevine.job.data.WellFormedText;
-import java.io.ByteArrayInputStream;
 import java.io.FilterReader;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.StringReader;
-import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
-import java.nio.charset.Charset;
-import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.apache.hc.core5.http.HttpHeaders;
-import org.jsoup.Jsoup;
 import org.jsoup.nodes.Document;
 import org.jsoup.nodes.Element;
 import org.jsoup.parser.Parser;
@@ -45,9 +35,6 @@ final class ScrapedPage {
    */
   private static final int MAX_OVERSHOOT = 24 << 20;
 
-  /** The number of leading bytes in which jsoup looks for the declaration of a charset. */
-  private static final int CHARSET_SCAN_SIZE = 5 * 1024;
-
   /** The URLs that the schema of the payload accepts, so that any link can be submitted. */
   private static final Pattern FETCHABLE =
       Pattern.compile("(?s)(?=.{1,2048}\\z)https?://[^/?#\\s]");
@@ -65,24 +52,6 @@ final class ScrapedPage {
 
   /** The maximum length of any other value, such as the title or a heading. */
   private static final int MAX_VALUE_LENGTH = 2_000;
-
-  /** Browsers read these legacy charsets as their supersets (WHATWG Encoding, section 4.2). */
-  private static final Map<String, String> SUPERSETS =
-      Map.of(
-          "US-ASCII",
-          "windows-1252",
-          "ISO-8859-1",
-          "windows-1252",
-          "GB2312",
-          "GB18030",
-          "GBK",
-          "GB18030",
-          "EUC-KR",
-          "x-windows-949",
-          "Big5",
-          "Big5-HKSCS",
-          "Shift_JIS",
-          "windows-31j");
 
   private final ObjectNode result = JsonMapper.shared().createObjectNode();
 
@@ -119,8 +88,9 @@ final class ScrapedPage {
         .put("byteCount", page.body().bytes().length)
         .put("truncated", page.body().truncated());
     boolean isHtml = page.isHtml();
-    Document document = isHtml ? parse(page) : Document.createShell("");
-    String text = !isHtml && page.isText() ? decode(page) : document.body().text();
+    PageDecoder decoder = new PageDecoder(page);
+    Document document = isHtml ? decoder.html(html -> parse(page, html)) : Document.createShell("");
+    String text = !isHtml && page.isText() ? decoder.text() : document.body().text();
     result
         .put("title", limited(document.title()))
         .put("language", limited(document.select("html").attr("lang")))
@@ -142,12 +112,12 @@ final class ScrapedPage {
    * not limit that of its tree, because the parser copies misnested formatting elements with all
    * their attributes (WHATWG HTML, section 13.2.4.3). A page of 1 MB can thus need several GB.
    */
-  private Document parse(FetchedPage page) {
+  private Document parse(FetchedPage page, String text) {
     Parser parser = Parser.htmlParser();
     if (page.isXml()) {
       parser.tagSet().onNewTag(tag -> tag.set(Tag.SelfClose));
     }
-    Reader html = new StringReader(decode(page));
+    Reader html = new StringReader(text);
     long limit = THREADS.getCurrentThreadAllocatedBytes() + maxAllocation(page);
     Reader limited =
         new FilterReader(html) {
@@ -162,44 +132,6 @@ final class ScrapedPage {
           }
         };
     return parser.parseInput(limited, page.address().toString());
-  }
-
-  private static String decode(FetchedPage page) {
-    String text = new String(page.body().bytes(), charsetOf(page));
-    return text.startsWith("\uFEFF") ? text.substring(1) : text;
-  }
-
-  /**
-   * Returns the charset that is given by the byte order mark, by the header or by the markup, in
-   * that order. The default is UTF-8.
-   */
-  private static Charset charsetOf(FetchedPage page) {
-    byte[] body = page.body().bytes();
-    for (Charset unicode : List.of(UTF_8, UTF_16BE, UTF_16LE)) {
-      byte[] mark = "\uFEFF".getBytes(unicode);
-      if (Arrays.equals(mark, Arrays.copyOf(body, mark.length))) {
-        return unicode;
-      }
-    }
-    Charset declared = page.charset();
-    if (declared != null) {
-      return supersetOf(declared);
-    }
-    if (!page.isHtml() && !page.isXml()) {
-      return UTF_8;
-    }
-    try {
-      var start = new ByteArrayInputStream(body, 0, Math.min(body.length, CHARSET_SCAN_SIZE));
-      Charset found = Jsoup.parse(start, null, "").charset();
-      // If the declaration was readable as ASCII, the page cannot be UTF-16, even if it says so.
-      return found.name().startsWith("UTF-16") ? UTF_8 : supersetOf(found);
-    } catch (IOException impossible) {
-      throw new UncheckedIOException(impossible);
-    }
-  }
-
-  private static Charset supersetOf(Charset charset) {
-    return Charset.forName(SUPERSETS.getOrDefault(charset.name(), charset.name()), charset);
   }
 
   /**

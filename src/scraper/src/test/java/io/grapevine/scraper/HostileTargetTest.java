@@ -17,6 +17,7 @@ import java.net.Socket;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -101,13 +102,26 @@ class HostileTargetTest extends ScrapeFixture {
   }
 
   @Test
+  void compressedPageIsReadUpToItsLimit() throws Exception {
+    byte[] noise = new byte[2 * MAX_BODY_SIZE];
+    new Random(1).nextBytes(noise);
+    RawServer server =
+        serverOf("200 OK\r\nContent-Type: text/plain\r\nContent-Encoding: gzip", gzip(noise));
+
+    JsonNode read = scrape(handler(), server.url("/"));
+
+    assertThat(read.path("byteCount").asInt()).isBetween(MAX_BODY_SIZE / 2, MAX_BODY_SIZE);
+    assertThat(read.path("truncated").asBoolean()).isTrue();
+  }
+
+  @Test
   void brokenCompressionFailsTheJob() throws Exception {
     byte[] good = gzip("<p>hello</p>".getBytes(UTF_8));
     for (int length = 1; length < good.length; length++) {
       byte[] cut = Arrays.copyOf(good, length);
       RawServer server =
           serverOf("200 OK\r\nContent-Type: text/html\r\nContent-Encoding: gzip", cut);
-      failureOrNone(handler(), server.url("/"));
+      assertThat(failureOf(handler(), server.url("/")).retryable()).isTrue();
     }
     for (byte flags : new byte[] {2, 4, 8, 16, 30, (byte) 0x80, (byte) 0xFF}) {
       byte[] flagged = good.clone();
@@ -132,7 +146,7 @@ class HostileTargetTest extends ScrapeFixture {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"br", "gzip, gzip"})
+  @ValueSource(strings = {"br", "compress", "gzip, gzip"})
   void bodyOfAnotherEncodingIsRefused(String coding) throws Exception {
     RawServer server =
         serverOf("200 OK\r\nContent-Type: text/html\r\nContent-Encoding: " + coding, new byte[3]);
@@ -164,7 +178,7 @@ class HostileTargetTest extends ScrapeFixture {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void pageThatNeverEndsIsReadAtTheDeadline(boolean isSilent) throws Exception {
+  void pageThatNeverEndsFailsAtTheDeadline(boolean isSilent) throws Exception {
     RawServer server =
         server(
             (line, out) -> {
@@ -175,9 +189,7 @@ class HostileTargetTest extends ScrapeFixture {
               RawServer.drip(out, end);
             });
     WebScrapeHandler handler = handler(LOOPBACK, NameResolver.system(), Duration.ofSeconds(1));
-    JsonNode page = scrape(handler, server.url("/"));
-    assertThat(page.path("text").asString()).startsWith("Hello");
-    assertThat(page.path("truncated").asBoolean()).isTrue();
+    assertThat(failureOf(handler, server.url("/")).detail()).contains("did not finish loading");
   }
 
   private void awaitEnd() {
@@ -247,21 +259,6 @@ class HostileTargetTest extends ScrapeFixture {
     JsonNode page = scrape(handler(), server.url("/"));
     assertThat(page.path("text").asString()).isEqualTo("hi");
     assertThat(page.path("truncated").asBoolean()).isFalse();
-  }
-
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "Content-Length: 100\r\n\r\n<p>first<p>sec",
-        "Transfer-Encoding: chunked\r\n\r\n8\r\n<p>first\r\nff\r\n<p>sec",
-        "Transfer-Encoding: chunked\r\n\r\n8\r\n<p>first\r\n6\r\n<p>sec\r\n"
-      })
-  void pageIsReadAsFarAsItCame(String rest) throws Exception {
-    RawServer server =
-        server((line, out) -> ascii(out, "HTTP/1.1 200 OK\r\nContent-Type: text/html\r\n" + rest));
-    JsonNode page = scrape(handler(), server.url("/"));
-    assertThat(page.path("text").asString()).isEqualTo("first sec");
-    assertThat(page.path("truncated").asBoolean()).isTrue();
   }
 
   @Test

@@ -11,6 +11,7 @@ import io.grapevine.work.TestContext;
 import io.grapevine.work.http.NameResolver;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -115,6 +116,20 @@ class PolitenessPolicyTest extends ScrapeFixture {
 
     assertThat(failureOf(polite(), site().url("/")).detail()).contains("loopback address");
     assertThat(target.connections()).isZero();
+  }
+
+  @Test
+  void siteIsNotFetchedUntilItsRobotsTxtArrivesWhole() throws Exception {
+    page("/robots.txt", OK, "User-agent: *\nDisallow: /private");
+    byte[] whole = site.getOrDefault("/robots.txt", new byte[0]);
+    site.put("/robots.txt", Arrays.copyOf(whole, whole.length - "Disallow: /private".length()));
+    RawServer server = site();
+    WebScrapeHandler handler = polite();
+
+    assertThat(failureOf(handler, server.url("/private")).retryable()).isTrue();
+    site.put("/robots.txt", whole);
+    assertThat(failureOf(handler, server.url("/private")).detail()).contains("does not allow");
+    assertThat(paths(server)).containsExactly("/robots.txt", "/robots.txt");
   }
 
   @Test

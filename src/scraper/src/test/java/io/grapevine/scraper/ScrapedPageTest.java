@@ -5,21 +5,29 @@ import static java.nio.charset.StandardCharsets.UTF_16BE;
 import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.http.HttpUrl;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.Charset;
+import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.core.io.ClassPathResource;
 import tools.jackson.databind.json.JsonMapper;
 
 class ScrapedPageTest {
@@ -42,12 +50,13 @@ class ScrapedPageTest {
   private record Heading(int level, String text) {}
 
   private static Result read(String contentType, byte[] body) {
+    return read(contentType, new Body(body, false));
+  }
+
+  private static Result read(String contentType, Body body) {
     var page =
         new FetchedPage(
-            HttpUrl.parse(URL),
-            200,
-            Map.of("Content-Type", List.of(contentType)),
-            new Body(body, false));
+            HttpUrl.parse(URL), 200, Map.of("Content-Type", List.of(contentType)), body);
     return JsonMapper.shared().treeToValue(ScrapedPage.read(URL, page), Result.class);
   }
 
@@ -140,6 +149,102 @@ class ScrapedPageTest {
     assertThat(read("text/html", body).title()).isEqualTo(title);
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "windows-1256, e3d1cdc8c7, مرحبا",
+    "x-cp1255, f9ece5ed, שלום",
+    "iso-8859-8-i, f9ece5ed, שלום",
+    "tis-620, cac7d1cab4d585, สวัสดี…",
+    "windows-1258, d0f5, Đơ",
+    "latin5, fe80, ş€",
+    "latin6, bf, ŋ",
+    "iso-8859-14, f0, ŵ",
+    "iso-8859-16, ba, ș",
+    "mac, 47729fa765, Grüße",
+    "x-mac-cyrillic, 8ff0e8e2e5f2, Привет",
+    "iso-2022-jp, 1b2442467c4b5c1b2842, 日本",
+    "x-sjis, 93fa967b8740, 日本①",
+    "x-euc-jp, c6fccbdc, 日本",
+    "ks_c_5601-1987, 8c63b9e6, 똠방",
+    "x-x-big5, f9d6a3e1, 碁€",
+    "big5, 9def, 嘅",
+    "gb_2312, e9469439fc36, 镕😀",
+    "iso-2022-kr, 1b2429430e475131390f, 한국",
+    "cp850, 477281e165, Grüße"
+  })
+  void legacyCharsetIsReadFromTheHeaderOrTheMarkup(String label, String hex, String text) {
+    String raw = new String(HexFormat.of().parseHex(hex), ISO_8859_1);
+    String late = "<!--%s--><meta charset=' %s'>".formatted("x".repeat(9_000), label);
+    String xml = "<?xml version='1.0' encoding='%s'?>".formatted(label);
+
+    assertThat(read("text/plain; charset=" + label, raw.getBytes(ISO_8859_1)).text())
+        .isEqualTo(text);
+    assertThat(read("text/html", (late + raw).getBytes(ISO_8859_1)).text()).isEqualTo(text);
+    assertThat(read("text/xml", (xml + raw).getBytes(ISO_8859_1)).text()).isEqualTo(xml + text);
+  }
+
+  /** The tests run on a full JDK, whose further charsets the Python package's runtime lacks. */
+  @Test
+  void everyStandardLabelIsReadWithoutTheOptionalCharsetsOfTheJdk() throws Exception {
+    List<String> labels =
+        new ClassPathResource("encodings.txt", Encodings.class)
+            .getContentAsString(UTF_8)
+            .lines()
+            .filter(line -> !line.startsWith("#"))
+            .flatMap(line -> Stream.of(line.split(" +", -1)).skip(1))
+            .toList();
+
+    assertThat(labels).hasSize(222);
+    for (String label : labels) {
+      Charset charset = Encodings.forLabel(label).orElseThrow();
+      if (!charset.name().matches("UTF-.*|ISO-8859-16")) {
+        assertThat(charset.getClass().getName()).as(label).startsWith("com.ibm.icu.");
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"text/html", "text/plain", "text/xml"})
+  void undeclaredPageThatIsNotUtf8IsWindows1252(String type) {
+    assertThat(read(type, "Grüße für 5 €".getBytes(Charset.forName("windows-1252"))).text())
+        .isEqualTo("Grüße für 5 €");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"text/html, UTF-8", "text/plain; charset=sjis, Shift_JIS"})
+  void characterThatTheSizeLimitCutsIsLeftOut(String type, Charset charset) {
+    byte[] whole = "日本語".getBytes(charset);
+
+    assertThat(read(type, new Body(Arrays.copyOf(whole, whole.length - 1), true)).text())
+        .isEqualTo("日本");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"text/plain; charset=no-such, ß", "text/html, <meta charset=no-such>ß"})
+  void pageInAnUnknownCharsetFails(String type, String body) {
+    assertThatThrownBy(() -> read(type, body.getBytes(ISO_8859_1)))
+        .isInstanceOf(WorkFailedException.class)
+        .hasMessageContaining("unknown charset no-such");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"iso-2022-jp", "scsu", "bocu-1", "imap-mailbox-name"})
+  void invalidEscapeSequenceCausesNoInternalError(String label) {
+    Random random = new Random(1);
+    byte[] escapes = "\033$(B@JI&+-\016\017".getBytes(UTF_8);
+    for (int page = 0; page < 2_000; page++) {
+      byte[] body = new byte[40];
+      for (int i = 0; i < body.length; i++) {
+        body[i] =
+            random.nextBoolean()
+                ? escapes[random.nextInt(escapes.length)]
+                : (byte) random.nextInt();
+      }
+      Throwable thrown = catchThrowable(() -> read("text/plain; charset=" + label, body));
+      assertThat(thrown == null || thrown instanceof WorkFailedException).as("%s", thrown).isTrue();
+    }
+  }
+
   @Test
   void bodyWithoutATypeHasNoTextUnlessItIsHtml() {
     assertThat(read("", "%PDF-1.7 stream".getBytes(UTF_8)).text()).isEmpty();
@@ -161,7 +266,7 @@ class ScrapedPageTest {
   @ParameterizedTest
   @ValueSource(
       strings = {"text/html", "text/html; charset=no-such", "text/html; charset=\u0001", ""})
-  void unknownCharsetMeansUtf8(String type) throws Exception {
+  void validUtf8NeedsNoKnownCharset(String type) throws Exception {
     assertThat(read(type, "<title>Größe ☃</title>".getBytes(UTF_8)).title()).isEqualTo("Größe ☃");
   }
 

@@ -99,6 +99,24 @@ class WebScrapeHandlerTest extends ScrapeFixture {
     assertThat(page.path("text").asString()).isEmpty();
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "Content-Le",
+        "Content-Length: 100\r\n\r\n<p>first<p>sec",
+        "Transfer-Encoding: chunked\r\n\r\n8\r\n<p>first\r\nff\r\n<p>sec",
+        "Transfer-Encoding: chunked\r\n\r\n8\r\n<p>first\r\n6\r\n<p>sec\r\n"
+      })
+  void pageThatBreaksOffFailsAndCanBeRetried(String rest) throws Exception {
+    RawServer server =
+        server((line, out) -> ascii(out, "HTTP/1.1 200 OK\r\nContent-Type: text/html\r\n" + rest));
+
+    Failure failure = failureOf(handler(), server.url("/"));
+
+    assertThat(failure.retryable()).isTrue();
+    assertThat(failure.rulesOutWorker()).isFalse();
+  }
+
   @Test
   void redirectsAreLimited() throws Exception {
     RawServer server =
