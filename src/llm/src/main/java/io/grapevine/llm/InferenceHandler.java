@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
@@ -78,8 +79,12 @@ public final class InferenceHandler implements ReadinessReporter, PayloadInspect
 
   /** A server that provides the requested model. */
   private record Candidate(ModelServer server, ServerState state, Model model) {
+    int slots() {
+      return model.slots() > 0 ? model.slots() : state.slots();
+    }
+
     double load() {
-      return (double) server.running.get() / state.slots();
+      return (double) server.running.get() / slots();
     }
   }
 
@@ -165,7 +170,7 @@ public final class InferenceHandler implements ReadinessReporter, PayloadInspect
     if (candidates.isEmpty()) {
       return Readiness.READY; // The worker will refuse the job: it lacks the attribute.
     }
-    int slots = candidates.stream().mapToInt(it -> it.state().slots()).sum();
+    int slots = candidates.stream().mapToInt(Candidate::slots).sum();
     return new Readiness(Attributes.of(Map.of(MODEL, model)))
         .withSlots(slots, candidates.getFirst().model().identity());
   }
@@ -186,6 +191,13 @@ public final class InferenceHandler implements ReadinessReporter, PayloadInspect
     ModelRequest request = ModelRequest.of(job.payloadTree());
     Candidate chosen = reserve(request.model());
     try {
+      Optional<OllamaTrial> trial =
+          chosen.state().isOllama()
+              ? OllamaTrial.of(request, chosen.model().name())
+              : Optional.empty();
+      if (trial.isPresent()) {
+        chosen.server().check(trial.get(), job);
+      }
       return chosen.server().post(request.url(), request.bodyFor(chosen.state()), job);
     } finally {
       chosen.server().running.decrementAndGet();

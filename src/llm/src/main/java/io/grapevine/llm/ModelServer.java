@@ -1,5 +1,6 @@
 package io.grapevine.llm;
 
+import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.work.WorkContext;
 import io.grapevine.work.WorkFailedException;
@@ -12,8 +13,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.hc.core5.http.ContentType;
 import org.apache.hc.core5.http.HttpEntity;
+import org.apache.hc.core5.http.io.entity.ByteArrayEntity;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * A model server used by this worker. Translates the server's errors into job failures.
@@ -24,6 +28,9 @@ final class ModelServer {
 
   /** The HTTP statuses that indicate an unknown path or an unsupported method. */
   private static final Set<Integer> NO_ROUTE = Set.of(404, 405, 501);
+
+  /** LM Studio reports an unknown path with status 200, and only this text identifies the error. */
+  private static final String LM_STUDIO_NO_ROUTE = "Unexpected endpoint";
 
   /** The number of requests in progress, for all models together. */
   final AtomicInteger running = new AtomicInteger();
@@ -50,10 +57,43 @@ final class ModelServer {
    * @throws WorkFailedException if the request fails; the failure is permanent only if the server
    *     rejects the request as invalid
    */
-  WorkResult post(String path, HttpEntity body, WorkContext job) throws InterruptedException {
+  WorkResult post(String path, JsonNode body, WorkContext job) throws InterruptedException {
+    EndpointResponse response = send(path, body, job);
+    if (!response.isSuccess()) {
+      throw failure(response);
+    }
+    Optional<String> error = ReportedError.in(response.content());
+    if (error.isPresent()) {
+      throw error.get().startsWith(LM_STUDIO_NO_ROUTE)
+          ? unsupported()
+          : WorkFailedException.retryable(
+              "the model server answered %s with an error: %s"
+                  .formatted(response.status(), error.get()));
+    }
+    return new WorkResult(response.content());
+  }
+
+  /**
+   * Checks that Ollama would not shorten a prompt.
+   *
+   * @throws WorkFailedException if it would, or if the check fails
+   */
+  void check(OllamaTrial trial, WorkContext job) throws InterruptedException {
+    EndpointResponse response = send(trial.path(), trial.body(), job);
+    // Other servers imitate Ollama's list of models, but lack its native endpoints.
+    if (!response.isSuccess() && !NO_ROUTE.contains(response.status())) {
+      throw failure(response);
+    }
+  }
+
+  private EndpointResponse send(String path, JsonNode body, WorkContext job)
+      throws InterruptedException {
+    HttpEntity json =
+        new ByteArrayEntity(
+            JsonMapper.shared().writeValueAsBytes(body), ContentType.create(Content.JSON));
     EndpointResponse response;
     try {
-      response = client.send(path, body, job.timeLeft(), it -> EndpointResponse.read(it, job));
+      response = client.send(path, json, job.timeLeft(), it -> EndpointResponse.read(it, job));
     } catch (IOException fault) {
       watch.failed();
       String detail = "the model server " + BoundedHttpClient.describe(fault);
@@ -62,16 +102,10 @@ final class ModelServer {
           ? WorkFailedException.deferred(detail)
           : WorkFailedException.retryable(detail);
     }
-    if (!response.isSuccess()) {
-      if (response.isRetryable() && !response.isLimit()) {
-        watch.failed();
-      }
-      throw failure(response);
+    if (!response.isSuccess() && response.isRetryable() && !response.isLimit()) {
+      watch.failed();
     }
-    if (!response.content().isJson()) {
-      throw WorkFailedException.retryable("the model server's response is not JSON");
-    }
-    return new WorkResult(response.content());
+    return response;
   }
 
   private static WorkFailedException failure(EndpointResponse response) {
@@ -84,15 +118,20 @@ final class ModelServer {
     JsonNode error = response.json().path("error");
     // An unknown model on a supported endpoint also returns 404, but with an OpenAI-style error
     // body.
-    if (NO_ROUTE.contains(response.status()) && error.isMissingNode()) {
-      return retryOnOtherWorker(
-          "its model server does not support this endpoint; a different model server might");
+    if (NO_ROUTE.contains(response.status())
+        && (response.status() != 404 || error.isMissingNode())) {
+      return unsupported();
     }
     String message = error.path("message").stringValue(response.error().orElse("without a reason"));
     return response.isRetryable()
         ? response.retry(
             "the model server answered %s: %s".formatted(response.status(), message), false)
         : WorkFailedException.badInput(message);
+  }
+
+  private static WorkFailedException unsupported() {
+    return retryOnOtherWorker(
+        "its model server does not support this endpoint; a different model server might");
   }
 
   /**

@@ -1,11 +1,14 @@
 package io.grapevine.llm;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.grapevine.work.http.BoundedHttpClient;
 import io.grapevine.work.http.HttpUrl;
 import io.grapevine.work.http.Responses;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;
+import java.net.URLEncoder;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -94,7 +97,8 @@ final class ServerClient {
       String name = entry.path(isOllama ? "name" : "id").stringValue("");
       // Skip Ollama's cloud-hosted models, because prompts must not leave the network.
       if (ModelNames.isName(name) && !entry.has("remote_host") && models.size() < MAX_MODELS) {
-        Model model = new Model(name, entry.path("digest").stringValue(name));
+        Model model =
+            new Model(name, entry.path("digest").stringValue(name), routedSlots(entry, before));
         models.put(name, model);
         // llama.cpp can list aliases for its model.
         for (JsonNode alias : entry.path("aliases")) {
@@ -108,6 +112,28 @@ final class ServerClient {
     aliases.forEach((alias, name) -> own.find(name).ifPresent(it -> models.put(alias, it)));
     String owner = list.path(0).path("owned_by").stringValue("");
     return new ServerState(isOllama, slots(owner, before), models);
+  }
+
+  /**
+   * Returns the slots of a model behind llama.cpp's router, which runs one server for each loaded
+   * model. Returns 0 for other models, and if that server does not answer.
+   */
+  private int routedSlots(JsonNode entry, @Nullable ServerState before)
+      throws InterruptedException {
+    if (!entry.at("/status/value").stringValue("").equals("loaded")) {
+      return 0;
+    }
+    String name = entry.path("id").stringValue("");
+    Model known = before == null ? null : before.models().get(name);
+    if (known != null && known.slots() > 0) {
+      return known.slots();
+    }
+    try {
+      JsonNode properties = get("/props?autoload=false&model=" + URLEncoder.encode(name, UTF_8));
+      return Math.clamp(properties.path("total_slots").asInt(0), 0, BATCH_SLOTS);
+    } catch (IOException unloading) {
+      return 0;
+    }
   }
 
   private int slots(String owner, @Nullable ServerState before)

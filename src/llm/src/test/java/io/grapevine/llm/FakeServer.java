@@ -55,7 +55,7 @@ public final class FakeServer implements AutoCloseable {
       String body = new String(exchange.getRequestBody().readAllBytes(), UTF_8);
       requestHeaders.add(exchange.getRequestHeaders());
       requests.add((path + " " + body).strip());
-      Answer answer = answers.get(path);
+      Answer answer = answers.getOrDefault(exchange.getRequestURI().toString(), answers.get(path));
       if (answer == null) {
         exchange.sendResponseHeaders(404, -1);
       } else {

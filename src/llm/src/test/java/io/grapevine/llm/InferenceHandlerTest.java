@@ -169,7 +169,13 @@ class InferenceHandlerTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"404, <h1>Not Found</h1>", "404, {\"detail\":\"Not Found\"}", "405, no"})
+  @CsvSource({
+    "404, <h1>Not Found</h1>",
+    "404, {\"detail\":\"Not Found\"}",
+    "405, no",
+    "501, {\"error\":{\"message\":\"no embeddings\"}}",
+    "200, {\"error\":\"Unexpected endpoint or method.\"}"
+  })
   void serverWithoutTheCallMovesTheJobWhateverItsWords(int status, String body) throws Exception {
     server.answer(CHAT, status, JSON, body);
     Failure failure = failure(chat());
@@ -216,9 +222,9 @@ class InferenceHandlerTest {
   @CsvSource(
       delimiter = ';',
       value = {
-        "messages; {'type':'image_url','image_url':{'url':'http://10.0.0.1/'}}",
+        "messages; {'type':'image_url','image_url':{'url':'http://a.invalid/'}}",
         "messages; {'type':'tool_result','content':[{'source':{'type':'url','url':'http://a/'}}]}",
-        "input; {'video':null,'image':'http://10.0.0.1/'}",
+        "input; {'video':null,'image':'http://a.invalid/'}",
         "input; {'video':'file:///etc/passwd'}",
         "input; {'type':'input_image','image_url':'file:///etc/passwd'}"
       })
@@ -230,11 +236,147 @@ class InferenceHandlerTest {
     handler(server).run(job(CHAT, body.replaceAll("http:[^']*|file:[^']*", "data:image/png,x")));
   }
 
+  /** The model server is a mock that fetches nothing, so these URLs are never dialled. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "'messages':[{'content':[{'type':'input_audio','input_audio':{'data':'URL'}}]}]",
+        "'messages':[{'content':[{'type':'input_audio','input_audio':{'url':'URL'}}]}]",
+        "'messages':[{'content':[{'type':'input_video','input_video':{'data':'URL'}}]}]",
+        "'messages':[{'content':[{'video_url':{'url':'data:,','data':'URL'}}]}]",
+        "'messages':[{'content':[{'type':'text','text':'a','hologram':[{'at':' URL'}]}]}]",
+        "'messages':[{'content':[{'type':'image','content':'URL'}]}]",
+        "'messages':[{'content':{'arguments':{'image_url':{'url':'URL'}}}}]",
+        "'messages':[{'content':[{'type':'file','file':{'file_data':'FILE:/etc/passwd'}}]}]",
+        "'messages':[{'content':[{'input_audio':{'data':'ht\\ttp://a.invalid/'}}]}]",
+        "'input':[{'type':'function_call_output','output':[{'file_url':'URL'}]}]",
+        "'input':[{'text':'a','audio':'/etc/passwd'}]",
+        "'prompt':{'content':[{'type':'image_url','image_url':{'url':'URL'}}]}",
+        "'content':[{'content':[{'type':'image_url','image_url':{'url':'URL'}}]}]",
+        "'documents':[{'text':'a','image':['data:,','URL']}]",
+        "'image_data':['URL']",
+        "'tools':[{'type':'mcp','server_url':'URL'}]",
+        "'mcp_servers':[]"
+      })
+  void modelServerGetsNoUrlToFetch(String members) {
+    String body = "{'model':'m',%s}".formatted(members.replace("URL", server.url() + "media"));
+
+    assertThat(failure(job(CHAT, body)).detail()).contains("remote URLs are not allowed");
+    assertThat(server.requests()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "'messages':[{'content':'URL'},{'content':[{'type':'text','text':'URL'}]}]",
+        "'messages':[{'tool_calls':[{'function':{'name':'http','arguments':{'url':'URL'}}}]}]",
+        "'messages':[{'content':[{'type':'input_audio','input_audio':{'data':'/9j/4A=='}}]}]",
+        "'messages':[{'content':[{'image_url':{'url':'data:image/png,x','detail':'low'}}]}]",
+        "'input':['URL'],'instructions':'URL','metadata':{'url':'URL'}",
+        "'input':[{'type':'function_call_output','call_id':'http.get:0','output':'URL'}]",
+        "'input':[{'content':[{'type':'output_text','text':'a','annotations':[{'url':'URL'}]}]}]",
+        "'prompt':'URL','stop':['https://']",
+        "'query':'URL','documents':['URL',{'text':'URL'}]",
+        "'tools':[{'function':{'parameters':{'$schema':'URL','properties':{'url':{}}}}}]",
+        "'tools':[{'description':'URL','parameters':{'$schema':'URL'}}]",
+        "'response_format':{'json_schema':{'schema':{'$schema':'URL'}}}"
+      })
+  void textAndDataMayContainUrls(String members) throws Exception {
+    String body = "{'model':'m',%s}".formatted(members.replace("URL", server.url() + "page"));
+
+    handler(server.json(CHAT, "{}")).run(job(CHAT, body));
+
+    assertThat(server.requests().getLast()).startsWith(CHAT);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ';',
+      quoteCharacter = '"',
+      value = {
+        "{'error':'out of memory'}; out of memory",
+        "{'data':[{'a':1}],'error':{'message':'out of memory'},'b':2}; out of memory",
+        "{'status':'failed','error':{'code':7}}; 7",
+        "{'status':'queued','error':null}; its status is queued",
+        "{'object':'error','code':500}; its object is error",
+        "{'choices':[{'error':{'message':'crashed'}},{}]}; crashed",
+        "{'choices':[{'text':'half','finish_reason':'abort'}]}; finish_reason is abort",
+        "{'choices':[{'text':'half; incomplete",
+        "{'choices':[; incomplete",
+        "{'choices':[]} {'error':'crashed'}; not JSON",
+        "data: {'error':'crashed'}; not JSON",
+        "\" \"; not JSON"
+      })
+  void errorWithStatus200FailsTheAttempt(String body, String detail) {
+    server.json(CHAT, body.replace('\'', '"'));
+
+    Failure failure = failure(chat());
+
+    assertThat(failure.retryable()).isTrue();
+    assertThat(failure.detail()).contains(detail);
+  }
+
   @Test
-  void modelServerCallsNoTools() throws Exception {
-    String body = "{'model':'m','tools':[{'type':'mcp','server_url':'http://10.0.0.1/'}]}";
-    assertThat(failure(job("/v1/responses", body)).detail())
-        .contains("remote URLs are not allowed");
+  void answerThatOnlyMentionsAnErrorIsAResult() throws Exception {
+    String answer =
+        """
+        {"error":null,"status":"completed","metadata":{"error":"a"},
+         "choices":[{"message":{"content":"error"},"finish_reason":"length"}]}
+        """;
+
+    assertThat(handler(server.json(CHAT, answer)).run(chat()).content().bytes().text())
+        .isEqualTo(answer);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ';',
+      quoteCharacter = '"',
+      value = {
+        "/v1/chat/completions; /api/chat; 'messages':[{'role':'user','content':'long'}];"
+            + " 'content':'long'",
+        "/v1/chat/completions; /api/chat; 'messages':[{'content':[{'text':'long'}]}];"
+            + " 'content':'long'",
+        "/v1/chat/completions; /api/chat; 'messages':[{'content':[{'image_url':'data:,AA'}]}];"
+            + " 'images':['AA']",
+        "/v1/chat/completions; /api/chat; 'messages':[{'tool_calls':[{'function':{'arguments':'{"
+            + " }'}}]}]; 'arguments':{}",
+        "/v1/chat/completions; /api/chat; 'tools':[{'type':'function'}];"
+            + " 'tools':[{'type':'function'}]",
+        "/v1/completions; /api/generate; 'prompt':'long'; 'prompt':'long'",
+        "/v1/embeddings; /api/embed; 'input':['long']; 'input':['long']"
+      })
+  void promptThatOllamaWouldShortenIsRejected(
+      String path, String own, String members, String sent) {
+    server
+        .json("/api/version", "{\"version\":\"1\"}")
+        .json("/api/tags", "{\"models\":[{\"name\":\"m\"}]}")
+        .json(path, "{}")
+        .answer(own, 400, JSON, "{\"error\":\"too long\"}");
+
+    assertThat(failure(job(path, "{'model':'m',%s}".formatted(members))))
+        .isEqualTo(Failure.permanent(FailureCode.INPUT_REJECTED, "too long"));
+    assertThat(server.requests().getLast().replace('"', '\''))
+        .startsWith(own)
+        .contains("'truncate':false", sent);
+  }
+
+  @Test
+  void modelBehindARouterHasItsOwnSlotsOnceItIsLoaded() {
+    server
+        .json("/props", "{\"role\":\"router\"}")
+        .json("/props?autoload=false&model=org%2Fa%3AQ4", "{\"total_slots\":8}")
+        .json("/props?autoload=false&model=b", "{\"total_slots\":2}")
+        .json(
+            "/v1/models",
+            """
+            {"data":[{"id":"org/a:Q4","owned_by":"llamacpp","status":{"value":"loaded"}},
+             {"id":"b","status":{"value":"loaded"}},{"id":"c","status":{"value":"unloaded"}}]}
+            """);
+    InferenceHandler handler = handler(server);
+
+    assertThat(Stream.of("org/a:Q4", "b", "c").map(it -> handler.readiness(wanted(it)).slots()))
+        .containsExactly(8, 2, 1);
   }
 
   @Test
@@ -263,6 +405,7 @@ class InferenceHandlerTest {
     server
         .json("/api/version", "{\"version\":\"1\"}")
         .json("/api/tags", "{\"models\":[{\"name\":\"m\"}]}")
+        .json("/api/chat", "{}")
         .json(CHAT, "{}");
     handler(server).run(job(CHAT, "{'model':'m','max_completion_tokens':3}"));
     assertThat(server.requests().getLast()).contains("\"max_tokens\":3");

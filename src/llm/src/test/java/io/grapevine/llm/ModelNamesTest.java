@@ -13,7 +13,7 @@ class ModelNamesTest {
   private static Optional<String> find(String wanted, String... names) {
     SortedMap<String, Model> models = new TreeMap<>();
     for (String name : names) {
-      models.put(name, new Model(name, name));
+      models.put(name, new Model(name, name, 0));
     }
     return new ServerState(true, 1, models).find(wanted).map(Model::name);
   }

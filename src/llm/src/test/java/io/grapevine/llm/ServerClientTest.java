@@ -56,7 +56,7 @@ class ServerClientTest {
     assertThat(found.isOllama()).isTrue();
     assertThat(found.slots()).isEqualTo(DEFAULT_SLOTS);
     assertThat(found.models().values())
-        .containsExactly(new Model("a:1b", DIGEST), new Model("b:2b", "b:2b"));
+        .containsExactly(new Model("a:1b", DIGEST, 0), new Model("b:2b", "b:2b", 0));
   }
 
   @Test
@@ -65,7 +65,7 @@ class ServerClientTest {
     ServerState found = look(null);
     assertThat(found).isNotNull();
     assertThat(found.slots()).isEqualTo(4);
-    assertThat(found.models().get("m")).isEqualTo(new Model("m", "m"));
+    assertThat(found.models().get("m")).isEqualTo(new Model("m", "m", 0));
     assertThat(look(found)).isEqualTo(found);
     assertThat(server.requests())
         .containsExactly("/api/version", "/v1/models", "/props", "/v1/models");
@@ -97,7 +97,7 @@ class ServerClientTest {
     ServerState found = look(null);
     assertThat(found).isNotNull();
     assertThat(found.models()).containsOnlyKeys("m", "short");
-    assertThat(found.find("short")).contains(new Model("m", "m"));
+    assertThat(found.find("short")).contains(new Model("m", "m", 0));
   }
 
   @Test

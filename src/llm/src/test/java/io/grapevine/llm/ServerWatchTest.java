@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class ServerWatchTest {
   private static final ServerState FOUND =
       new ServerState(
-          true, 1, new TreeMap<>(Map.of("llama3:latest", new Model("llama3:latest", "digest"))));
+          true, 1, new TreeMap<>(Map.of("llama3:latest", new Model("llama3:latest", "digest", 0))));
 
   private final Deque<Runnable> looks = new ArrayDeque<>();
   private Duration now = Duration.ZERO;
