@@ -584,12 +584,12 @@ paths:
     post:
       operationId: releaseJob
       tags: [jobs]
-      summary: Release the files of a finished job
+      summary: Release a finished job
       description: >-
-        Ends the guaranteed one-hour retention of the files of the job and its descendants. The files no longer count
-        against the client's quota, and are deleted first when disk space is low. They are still retained while a
-        successor or a callback needs them. The files of a job that has a retry are released with its latest retry.
-        This call is idempotent. Returns 409 for an unfinished job or a child.
+        Says that the client no longer needs the result. The job and its descendants lose the protection of
+        grapevine.storage.kept-at-least, and no longer count towards the limit on results. Their files are deleted first
+        when disk space is low, unless a successor or a callback needs them. A job that has a retry is released with its
+        latest retry. This call is idempotent. Returns 409 for an unfinished job or a child.
       security: [{key: [submit]}]
       parameters:
         - $ref: "#/components/parameters/Id"
@@ -743,6 +743,50 @@ paths:
       responses:
         "202":
           description: The cancelled jobs, and the matching jobs that finished before they could be cancelled.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/JobChanges"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/jobs/release:
+    post:
+      operationId: releaseJobs
+      tags: [jobs]
+      summary: Release the finished jobs that match a filter
+      description: >-
+        Releases the newest matching jobs, each as releaseJob does. At least one filter is required. If the response has
+        a nextCursor, pass it in another call to continue with older jobs. The request must not have a body.
+      security: [{key: [submit]}]
+      parameters:
+        - name: status
+          in: query
+          description: "May be repeated or comma-separated. Default: all five."
+          schema: {type: array, items: {type: string, enum: [SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]}}
+        - $ref: "#/components/parameters/LabelFilter"
+        - $ref: "#/components/parameters/TypeFilter"
+        - $ref: "#/components/parameters/WorkerFilter"
+        - $ref: "#/components/parameters/SubmittedAfter"
+        - $ref: "#/components/parameters/SubmittedBefore"
+        - $ref: "#/components/parameters/SubmitterFilter"
+        - $ref: "#/components/parameters/ConcurrencyKeyFilter"
+        - $ref: "#/components/parameters/RetriedFilter"
+        - $ref: "#/components/parameters/RetryingFilter"
+        - $ref: "#/components/parameters/ErrorFilter"
+        - $ref: "#/components/parameters/AfterFilter"
+        - name: limit
+          in: query
+          description: Maximum number of jobs to release.
+          schema: {type: integer, format: int32, default: 1000, maximum: 1000, minimum: 1}
+        - $ref: "#/components/parameters/PageCursor"
+      responses:
+        "200":
+          description: The released jobs.
           content:
             application/json:
               schema: {$ref: "#/components/schemas/JobChanges"}
@@ -3447,7 +3491,7 @@ components:
 
     JobChanges:
       type: object
-      description: The result of a bulk retry, cancellation or deletion.
+      description: The result of a bulk retry, cancellation, release or deletion.
       properties:
         items:
           type: array

@@ -119,7 +119,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The results and dead jobs in the store {{ $labels.store }} are about to lose files"
-          description: Above the limit, the oldest files are deleted even if nobody has read them. Fetch and release or delete finished jobs, free some space, or raise grapevine.storage.max-results-size.
+          description: Above the limit, the oldest files that are no longer protected are deleted. Fetch and release or delete finished jobs, free some space, or raise grapevine.storage.max-results-size.
+      - alert: GrapevineProtectedResultsNearLimit
+        expr: max by (store) (grapevine_results_protected_ratio) > 0.7
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Protected jobs fill {{ $value | humanizePercentage }} of their limit in the store {{ $labels.store }}"
+          description: At the limit, the client that stores most gets 429 for new jobs. Release the jobs whose results have been fetched, shorten grapevine.storage.kept-at-least, or raise max-results-size.
       - alert: GrapevineSchedulesStuck
         expr: max by (store) (grapevine_schedules_stuck) > 0
         for: 15m

@@ -254,6 +254,18 @@ tests:
       - {series: 'grapevine_files_results_limit_bytes{store="a"}', values: '100x20'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="GrapevineResultsNearLimit",alertstate="firing"})', eval_time: 6m, exp_samples: [{value: 1}]}
+  - name: GrapevineProtectedResultsNearLimit fires well before jobs are refused
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_results_protected_ratio{store="a"}', values: '0.71x20'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevineProtectedResultsNearLimit",alertstate="firing"})', eval_time: 2m, exp_samples: [{value: 1}]}
+  - name: GrapevineProtectedResultsNearLimit is silent when some are released
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_results_protected_ratio{store="a"}', values: '0.9x3 0.7x16'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GrapevineProtectedResultsNearLimit",alertstate="firing"})', eval_time: 6m, exp_samples: []}
   - name: GrapevineResultsNearLimit is silent when some are released
     interval: 1m
     input_series:

@@ -12,6 +12,7 @@ import static org.awaitility.Awaitility.await;
 import io.grapevine.client.JobClient;
 import io.grapevine.client.JobHandler;
 import io.grapevine.client.JobId;
+import io.grapevine.client.JobRejectedException;
 import io.grapevine.coordination.directory.WorkTypeDescription;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
@@ -280,14 +281,35 @@ class PeerSettingsIT {
     }
   }
 
-  /** Results are protected for an hour, so {@code JobFilesContract} tests their eviction. */
   @Test
-  void fileRetentionUsesMaxResultsSizeAsItsLimit() {
-    Machine machine = start("a", onDisk(), "storage.max-results-size=3MB");
+  void resultsAboveMaxResultsSizeStopTheirClientUntilItHasReadOrReleasedThem() throws Exception {
+    Machine machine = start("a", onDisk(), "storage.max-results-size=300KB");
+    JobId first = machine.echo(kilobytes(200));
+    machine.echo(kilobytes(201));
+    await().atMost(PATIENCE).until(() -> !machine.acceptsJobs());
 
-    await()
-        .atMost(PATIENCE)
-        .until(() -> machine.peer().backend().fileUsage().maxResultBytes() == 3 << 20);
+    assertThat(machine.jobs().await(first, PATIENCE).as(String.class)).isEqualTo(kilobytes(200));
+    await().atMost(PATIENCE).until(machine::acceptsJobs);
+
+    JobId last = machine.echo(kilobytes(202));
+    await().atMost(PATIENCE).until(() -> !machine.acceptsJobs());
+    assertThat(machine.jobs().release(last)).isTrue();
+    await().atMost(PATIENCE).until(machine::acceptsJobs);
+
+    machine.echo(kilobytes(203));
+    await().atMost(PATIENCE).until(() -> !machine.acceptsJobs());
+    assertThat(machine.jobs().select().type("echo").release()).isEqualTo(4);
+    await().atMost(PATIENCE).until(machine::acceptsJobs);
+  }
+
+  @Test
+  void resultIsEvictedOnceKeptAtLeastHasPassed() throws Exception {
+    Machine machine =
+        start("a", onDisk(), "storage.max-results-size=100KB", "storage.kept-at-least=1s");
+
+    machine.jobs().submit("echo", kilobytes(200));
+
+    await().atMost(PATIENCE).until(() -> machine.peer().backend().fileUsage().lost() == 1);
   }
 
   @Test
@@ -522,6 +544,16 @@ class PeerSettingsIT {
 
     JobId echo(String payload) throws Exception {
       return jobs().await(jobs().submit("echo", payload), PATIENCE).job();
+    }
+
+    boolean acceptsJobs() {
+      try {
+        jobs().submit(UNSERVED, 1);
+        return true;
+      } catch (JobRejectedException refused) {
+        assertThat(refused).hasMessageContaining("kept-at-least");
+        return false;
+      }
     }
 
     JobId cancelledJob() {

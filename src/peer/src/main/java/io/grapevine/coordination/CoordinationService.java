@@ -49,7 +49,7 @@ public interface CoordinationService {
   }
 
   /** See {@code JobStore.release}. */
-  void release(JobId job);
+  void release(List<JobId> jobs);
 
   /**
    * Returns the reason why a job is waiting, or empty if it has a worker or is not an unfinished

@@ -26,8 +26,8 @@ public interface Reclaimer {
   }
 
   /**
-   * The number of additional bytes that will be freed or become evictable as retention periods
-   * expire, usually within an hour. Never blocks.
+   * The number of additional bytes that will be freed or become evictable when jobs lose their
+   * protection or a backup ends. Never blocks.
    */
   default long expiringBytes() {
     return 0;

@@ -2,7 +2,9 @@ package io.grapevine.storage;
 
 import static java.util.Objects.requireNonNullElse;
 
+import io.grapevine.storage.sql.Columns;
 import java.time.Duration;
+import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,10 +12,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param keptFor how long jobs that have succeeded are kept
  * @param deadKeptFor how long the other finished jobs are kept
- * @param maxKept the maximum number of jobs kept in each of these two groups
- * @param maxKeptBytes the maximum number of bytes of payloads and results in each group
- * @param maxResultsBytes the maximum total size of result files and dead jobs' files; null for the
- *     default, which depends on where files are stored
+ * @param keptAtLeast how long a finished job is protected from the limits below
+ * @param maxKept the maximum number of unprotected jobs kept in each of these two groups
+ * @param maxKeptBytes the maximum number of bytes of their payloads and results in each group
+ * @param maxResultsBytes the maximum total size of protected jobs, result files and dead jobs'
+ *     files; null for the default, which depends on where files are stored
  * @param lease the time after which others take over the unfinished jobs of an unresponsive
  *     requester
  * @param mayBeShared whether another requester can open the database while this one runs
@@ -21,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 public record JobStoreConfig(
     Duration keptFor,
     Duration deadKeptFor,
+    Duration keptAtLeast,
     long maxKept,
     long maxKeptBytes,
     @Nullable Long maxResultsBytes,
@@ -29,14 +33,25 @@ public record JobStoreConfig(
   /** Returns a copy for a database that only this requester has open. */
   public JobStoreConfig unshared() {
     return new JobStoreConfig(
-        keptFor, deadKeptFor, maxKept, maxKeptBytes, maxResultsBytes, lease, false);
+        keptFor, deadKeptFor, keptAtLeast, maxKept, maxKeptBytes, maxResultsBytes, lease, false);
   }
 
-  /** Returns a copy whose retention limits are capped at these values. */
-  public JobStoreConfig atMost(long jobs, long bytes) {
+  /**
+   * Returns the time, in nanoseconds since 1970, after which a job must have finished to be
+   * protected now.
+   */
+  public long protectedSince(Instant now) {
+    return keptAtLeast.isZero() ? Long.MAX_VALUE : Columns.nanos(now.minus(keptAtLeast));
+  }
+
+  /**
+   * Returns a copy for a temporary store, which protects no job and keeps at most these amounts.
+   */
+  public JobStoreConfig temporary(long jobs, long bytes) {
     return new JobStoreConfig(
         keptFor,
         deadKeptFor,
+        Duration.ZERO,
         Math.min(maxKept, jobs),
         Math.min(maxKeptBytes, bytes),
         Math.min(requireNonNullElse(maxResultsBytes, bytes), bytes),

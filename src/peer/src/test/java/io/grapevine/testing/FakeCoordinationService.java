@@ -495,5 +495,5 @@ public final class FakeCoordinationService
   }
 
   @Override
-  public void release(JobId job) {}
+  public void release(List<JobId> jobs) {}
 }

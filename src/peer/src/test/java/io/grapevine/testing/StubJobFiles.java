@@ -8,6 +8,7 @@ import io.grapevine.job.data.Digest;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /**
@@ -59,6 +60,11 @@ public interface StubJobFiles extends JobFiles {
 
   @Override
   default void charge(String client, long bytes) {}
+
+  @Override
+  default CompletableFuture<Void> recordDownload(JobId job, String client, List<Digest> digests) {
+    return CompletableFuture.completedFuture(null);
+  }
 
   @Override
   default long disposableBytes() {

@@ -1,5 +1,6 @@
 package io.grapevine.testing;
 
+import io.grapevine.coordination.queue.Overuse;
 import io.grapevine.coordination.queue.Queues;
 import io.grapevine.coordination.store.JobStore;
 import io.grapevine.files.DiskSpace;
@@ -8,6 +9,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.WorkType;
 import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
 import java.util.List;
+import java.util.Optional;
 
 /** A base for doubles of {@link JobStore}, with the answers of an empty store. */
 public interface StubJobStore extends JobStore, StubJobReader {
@@ -45,5 +47,10 @@ public interface StubJobStore extends JobStore, StubJobReader {
   }
 
   @Override
-  default void release(JobId job) {}
+  default Optional<Overuse> overuseOf(String client) {
+    return Optional.empty();
+  }
+
+  @Override
+  default void release(List<JobId> jobs) {}
 }

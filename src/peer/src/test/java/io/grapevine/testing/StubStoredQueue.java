@@ -39,6 +39,11 @@ public interface StubStoredQueue extends StoredQueue {
   }
 
   @Override
+  default long resultsDeletedEarly() {
+    return 0;
+  }
+
+  @Override
   default long deadJobsDeletedEarly() {
     return 0;
   }

@@ -2,6 +2,7 @@ package io.grapevine.rest;
 
 import io.grapevine.rest.access.Access;
 import jakarta.servlet.http.HttpServletRequest;
+import org.springframework.http.HttpMethod;
 
 /** The client of the current request, and the names under which its usage counts against limits. */
 public final class ApiClient {
@@ -21,6 +22,13 @@ public final class ApiClient {
    */
   public String account() {
     return Access.accountOf(request);
+  }
+
+  /**
+   * Whether the response will have a body. The server discards what is written for a HEAD request.
+   */
+  public boolean receivesBody() {
+    return !HttpMethod.HEAD.matches(request.getMethod());
   }
 
   /**

@@ -54,6 +54,8 @@ class ContractAgreementTest extends RestTest {
           "label status submitter concurrencyKey error",
           "retryJobs",
           "label status submitter concurrencyKey error",
+          "releaseJobs",
+          "label status submitter concurrencyKey error",
           "deleteJobs",
           "label status submitter concurrencyKey error",
           "cancelJobs",

@@ -58,6 +58,7 @@ class StrangersTourTest extends RestTest {
           "deleteJobs",
           "runJobNow",
           "releaseJob",
+          "releaseJobs",
           "runSchedule",
           "putSchedule",
           "deleteSchedule");

@@ -120,7 +120,10 @@ public interface JobClient {
    */
   List<JobId> submitAll(List<JobBuilder> jobs);
 
-  /** Returns a new selection, with which jobs can be listed, retried, cancelled or deleted. */
+  /**
+   * Returns a new selection, with which jobs can be listed, retried, cancelled, released or
+   * deleted.
+   */
   JobSelection select();
 
   /**
@@ -140,6 +143,16 @@ public interface JobClient {
    * is running, finished or unknown.
    */
   boolean runNow(JobId id);
+
+  /**
+   * Says that the application no longer needs the result of a finished job. The job loses the
+   * protection of {@code grapevine.storage.kept-at-least}, and its files are the first to be
+   * evicted. A job that has a retry is released with its latest retry.
+   *
+   * @return false if there is no such job
+   * @throws IllegalStateException if the job is unfinished or is a child
+   */
+  boolean release(JobId id);
 
   /**
    * Deletes a finished job with its payload, result and log, and with the jobs that it retries. Its

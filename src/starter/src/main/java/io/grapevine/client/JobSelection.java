@@ -46,6 +46,14 @@ public interface JobSelection {
   long cancel();
 
   /**
+   * Releases the selected finished jobs as {@link JobClient#release} does, and returns their
+   * number.
+   *
+   * @throws IllegalStateException if no condition was specified
+   */
+  long release();
+
+  /**
    * Deletes the selected finished jobs as {@link JobClient#delete} does, and returns their number.
    * It skips the jobs which that method refuses, and cancelled retries.
    *

@@ -61,6 +61,10 @@ public enum GrapevineMeter {
   JOBS_DEAD_DELETED_EARLY(
       COUNTER,
       "Failed, expired or refused jobs that were deleted early, because the store had too many"),
+  JOBS_RESULTS_DELETED_EARLY(
+      COUNTER,
+      "Jobs with unreleased results that were deleted after their protection but before kept-for,"
+          + " because the store had too many"),
   QUEUE_PAUSED(GAUGE, "1 while the queue of a type is paused, and otherwise 0", "type", "store"),
   SCHEDULE_TURNS_SKIPPED(COUNTER, "Schedule ticks that were skipped without creating a job"),
   SCHEDULES_STUCK(
@@ -122,11 +126,22 @@ public enum GrapevineMeter {
       GAUGE,
       "Size of the files in the store, with each file counted once per client",
       "store"),
-  FILES_RESULTS("bytes", GAUGE, "Size of the unreleased files of results and dead jobs", "store"),
+  FILES_RESULTS(
+      "bytes",
+      GAUGE,
+      "Size of the protected jobs, and of the other unreleased files of results and dead jobs",
+      "store"),
   FILES_RESULTS_LIMIT(
       "bytes",
       GAUGE,
-      "Size above which files of results and dead jobs are evicted once they are an hour old",
+      "Size above which the unprotected files of results and dead jobs are evicted",
+      "store"),
+  RESULTS_PROTECTED(
+      "bytes", GAUGE, "Size of the protected jobs, with their rows and files", "store"),
+  RESULTS_PROTECTED_RATIO(
+      GAUGE,
+      "Size of the protected jobs as a fraction of their limit; at 1, the client that stores most"
+          + " cannot submit",
       "store"),
   FILES_EVICTED(
       COUNTER,

@@ -166,12 +166,18 @@ class ObservabilityConfiguration {
             registry, () -> backend.fileUsage().resultBytes(), store);
         GrapevineMeter.FILES_RESULTS_LIMIT.gauge(
             registry, () -> backend.fileUsage().maxResultBytes(), store);
+        GrapevineMeter.RESULTS_PROTECTED.gauge(
+            registry, () -> backend.fileUsage().protectedBytes(), store);
+        GrapevineMeter.RESULTS_PROTECTED_RATIO.gauge(
+            registry, () -> backend.fileUsage().protectedRatio(), store);
         GrapevineMeter.FILES_EVICTED.counts(
             registry, backend, it -> it.fileUsage().lost(), "result");
         GrapevineMeter.FILES_EVICTED.counts(
             registry, backend, it -> it.fileUsage().disposed(), "disposable");
         JOBS_DEAD_DELETED_EARLY.counts(
             registry, peer.coordination().store().queue(), StoredQueue::deadJobsDeletedEarly);
+        GrapevineMeter.JOBS_RESULTS_DELETED_EARLY.counts(
+            registry, peer.coordination().store().queue(), StoredQueue::resultsDeletedEarly);
       };
     }
   }

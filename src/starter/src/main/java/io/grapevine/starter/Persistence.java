@@ -48,7 +48,7 @@ record Persistence(Database database, JobStoreConfig jobsKept, int outcomesKept)
       jobsKept = jobsKept.unshared();
     }
     if (!database.isDurable()) {
-      jobsKept = jobsKept.atMost(MAX_TEMPORARY, MAX_TEMPORARY_BYTES);
+      jobsKept = jobsKept.temporary(MAX_TEMPORARY, MAX_TEMPORARY_BYTES);
       outcomesKept = Math.min(outcomesKept, MAX_TEMPORARY);
     }
   }

@@ -67,6 +67,7 @@ class GrapevineMeterTest {
             GrapevineMeter.CALLBACK_ATTEMPTS,
             GrapevineMeter.STORE_WRITES,
             GrapevineMeter.JOBS_DEAD_DELETED_EARLY,
+            GrapevineMeter.JOBS_RESULTS_DELETED_EARLY,
             GrapevineMeter.FILES_EVICTED,
             GrapevineMeter.STORE_WRITES_FAILED,
             GrapevineMeter.OUTCOMES_CONFLICTING,

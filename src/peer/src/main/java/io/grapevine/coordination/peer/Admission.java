@@ -59,6 +59,7 @@ public final class Admission {
             store.queue(),
             store.files(),
             store::diskSpace,
+            store::overuseOf,
             components.clock());
     this.ids =
         new JobIds(components.network().self(), components.clock()::wallTime, components.random());

@@ -3,6 +3,7 @@ package io.grapevine.coordination.peer;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.StoreFault;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.queue.Overuse;
 import io.grapevine.coordination.queue.StoreLimits;
 import io.grapevine.coordination.queue.StoredQueue;
 import io.grapevine.coordination.queue.StoredQueue.Size;
@@ -16,6 +17,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -46,6 +48,7 @@ final class Quotas {
   private final Supplier<DiskSpace> disk;
   private final StoredQueue queue;
   private final JobFiles files;
+  private final Function<String, Optional<Overuse>> overuse;
   private final InstantSource clock;
   private final BoundedMap<String, RateLimit> rates = new BoundedMap<>(MAX_CLIENTS);
 
@@ -54,8 +57,10 @@ final class Quotas {
       StoredQueue queue,
       JobFiles files,
       Supplier<DiskSpace> disk,
+      Function<String, Optional<Overuse>> overuse,
       InstantSource clock) {
     this.disk = disk;
+    this.overuse = overuse;
     this.limits = limits;
     this.queue = queue;
     this.files = files;
@@ -132,6 +137,10 @@ final class Quotas {
    * against the disk and store limits only if the request adds more files.
    */
   private Optional<Submission> checkCapacity(String client, Size added, long fileBytes) {
+    Optional<Overuse> results = overuse.apply(client);
+    if (results.isPresent()) {
+      return results.map(Quotas::refusalOfOveruse);
+    }
     Size used = queue.size(client).plus(added);
     long usedByFiles = files.neededBytes(client) + fileBytes;
     long available = disk.get().forNewJobs();
@@ -150,9 +159,7 @@ final class Quotas {
       return Optional.of(
           new Submission.OverQuota(
               ("This request would exceed the client's quota of %s unfinished jobs or %s bytes of"
-                   + " payloads. Result files and dead jobs' files also count towards the quota for"
-                   + " one hour. Wait for jobs to finish; cancel, release or delete some; or send"
-                   + " less data.")
+                      + " payloads. Wait for jobs to finish, cancel some, or send less data.")
                   .formatted(limits.client().jobs(), limits.client().bytes()),
               FULL_RETRY_AFTER));
     }
@@ -160,6 +167,17 @@ final class Quotas {
     return exceeds(queue.size().plus(added).plus(allFiles), limits.store())
         ? Optional.of(new Submission.QueueFull(FULL_RETRY_AFTER))
         : Optional.empty();
+  }
+
+  private static Submission refusalOfOveruse(Overuse results) {
+    return new Submission.OverQuota(
+        ("Finished jobs fill this store's limit of %s bytes, and %s bytes of them are this"
+             + " client's. They are kept for %s so that their results can be fetched. Release the"
+             + " jobs whose results you have, with grapevine release or POST /api/v1/jobs/release."
+             + " An operator can shorten grapevine.storage.kept-at-least, or raise"
+             + " max-results-size.")
+            .formatted(results.limit(), results.bytes(), results.keptAtLeast()),
+        FULL_RETRY_AFTER);
   }
 
   private static boolean exceeds(Size used, Size limit) {

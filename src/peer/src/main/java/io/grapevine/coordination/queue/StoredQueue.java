@@ -90,4 +90,7 @@ public interface StoredQueue {
    * there were too many.
    */
   long deadJobsDeletedEarly();
+
+  /** Like {@link #deadJobsDeletedEarly}, for jobs with unreleased results. */
+  long resultsDeletedEarly();
 }

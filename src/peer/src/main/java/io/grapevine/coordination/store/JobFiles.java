@@ -7,6 +7,7 @@ import io.grapevine.job.data.Digest;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
@@ -58,6 +59,13 @@ public interface JobFiles {
         && (isAnyGone(job, content.largeParts()) || isAnyGone(job, content.blobs()));
   }
 
+  /**
+   * Records that a client has read these files of a job to their end. If they are in the result of
+   * one of its own jobs, they lose their protection. Does not block. If the write fails, the files
+   * merely stay protected.
+   */
+  CompletableFuture<Void> recordDownload(JobId job, String client, List<Digest> digests);
+
   /** Finds a blob that the client has uploaded or that one of its jobs references. */
   Optional<Blob> ofClient(String client, Digest digest);
 
@@ -68,8 +76,8 @@ public interface JobFiles {
   long newBytes(String client, Stream<Blob> blobs);
 
   /**
-   * The total size of a client's files that retention may not delete. May be a few seconds stale.
-   * Never blocks.
+   * The total size of a client's uploads, and of the files that its unfinished jobs and pending
+   * callbacks need. May be a few seconds stale. Never blocks.
    */
   long neededBytes(String client);
 

@@ -56,7 +56,7 @@ public interface JobReader {
   /** Gives access to the jobs that other requesters run on this store. */
   SharedStore shared();
 
-  /** The total size of a client's payloads and results that retention may not delete yet. */
+  /** The total size of a client's uploads, and of the payloads and files of its unfinished jobs. */
   long bytesStoredBy(String client);
 
   /** Returns a job's history, oldest entry first; empty if there is no such job. */

@@ -5,6 +5,7 @@ import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.StoreFault;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.queue.Overuse;
 import io.grapevine.coordination.queue.Queues;
 import io.grapevine.files.DiskSpace;
 import io.grapevine.job.Content;
@@ -141,11 +142,16 @@ public interface JobStore extends JobReader, AutoCloseable {
   Set<JobId> delete(List<JobId> ids);
 
   /**
-   * Ends the one-hour guaranteed retention of the files of a finished job and its descendants. They
-   * no longer count against the client's quota, and are evicted first when disk space is low.
-   * Blocks on the store.
+   * Ends the protection of finished root jobs. They no longer count against the limit on results,
+   * and their files are evicted first when disk space is low. Blocks on the store.
    */
-  void release(JobId job);
+  void release(List<JobId> jobs);
+
+  /**
+   * Returns why a client's protected jobs keep it from submitting, or empty if they do not. May
+   * block on the store.
+   */
+  Optional<Overuse> overuseOf(String client);
 
   /** The highest id of any stored job. Waits for the store. */
   default Optional<JobId> highestId() {

@@ -14,6 +14,7 @@ import io.grapevine.storage.jobs.SqlJobStore;
 import io.grapevine.storage.maintenance.FileRetention;
 import io.grapevine.storage.maintenance.Maintenance;
 import io.grapevine.storage.maintenance.QueueCounts;
+import io.grapevine.storage.maintenance.ResultsQuota;
 import io.grapevine.storage.maintenance.Retention;
 import io.grapevine.storage.parents.ParentStep;
 import io.grapevine.storage.parents.ParentWatch;
@@ -63,11 +64,13 @@ public final class SqlBackend implements AutoCloseable {
     JobUpdates updates = new JobUpdates(tables, callbacks, payees);
 
     QueueCounts counts = new QueueCounts(tables, database);
+    ResultsQuota quota = new ResultsQuota(tables, config, clock);
     this.maintenance =
         new Maintenance(
             counts,
             new Retention(database, tables, counts, config, clock, cache::remove),
-            new FileRetention(database, tables.files(), config, clock));
+            new FileRetention(database, tables.files(), quota, config, clock),
+            quota);
 
     JobSignals signals = new JobSignals(tables, maintenance, callbacks);
     Lease lease = new Lease(tables.self(), database, config);

@@ -38,6 +38,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Gatherers;
@@ -250,9 +251,23 @@ public final class SqlJobFiles implements JobFiles {
   }
 
   /** See {@link JobStore#release}. */
-  public void release(WriteBatch batch, JobId job) throws SQLException {
-    batch.add(sql("release_job").with("id", job));
-    markChanged(batch, job);
+  public void release(WriteBatch batch, List<JobId> jobs) throws SQLException {
+    batch.execute(sql("release_jobs").with("ids", jobs));
+    for (JobId job : jobs) {
+      markChanged(batch, job);
+    }
+  }
+
+  @Override
+  public CompletableFuture<Void> recordDownload(JobId job, String client, List<Digest> digests) {
+    Sql insert = sql("insert_downloads").with("job", job).with("client", client);
+    return CompletableFuture.allOf(
+        digests.stream()
+            .gather(Gatherers.windowFixed(DIGESTS_PER_QUERY))
+            .map(
+                some ->
+                    database.writer().submit(batch -> batch.execute(insert.with("digests", some))))
+            .toArray(CompletableFuture<?>[]::new));
   }
 
   /** Returns the synthetic job id that holds the references to a client's uploads. */

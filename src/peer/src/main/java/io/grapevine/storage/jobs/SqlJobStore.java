@@ -9,6 +9,7 @@ import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.StoreFault;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.queue.Overuse;
 import io.grapevine.coordination.queue.Queues;
 import io.grapevine.coordination.queue.StoredQueue;
 import io.grapevine.coordination.store.AttemptLogs;
@@ -348,14 +349,21 @@ public final class SqlJobStore implements JobStore {
         };
     JobDeletions.Deletion step = database.call(deletion);
     maintenance.counts().deadJobsChanged();
+    maintenance.quota().recordShrinking();
     step.deleted().forEach(cache::remove);
     signals.wake();
     return step;
   }
 
   @Override
-  public void release(JobId job) {
-    StoreFailures.await(writer.submit(batch -> tables.files().release(batch, job)), WRITE_TIMEOUT);
+  public Optional<Overuse> overuseOf(String client) {
+    return maintenance.quota().overuseOf(client);
+  }
+
+  @Override
+  public void release(List<JobId> jobs) {
+    StoreFailures.await(writer.submit(batch -> tables.files().release(batch, jobs)), WRITE_TIMEOUT);
+    maintenance.quota().recordShrinking();
     // Run retention now, so that the freed quota is available to the client's next submission.
     maintenance.fileRetention().applySoon();
   }
@@ -489,9 +497,7 @@ public final class SqlJobStore implements JobStore {
 
   @Override
   public long bytesStoredBy(String client) {
-    return maintenance.counts().size(client).bytes()
-        + files().neededBytes(client)
-        + read(() -> maintenance.retention().protectedBytesOf(client));
+    return maintenance.counts().size(client).bytes() + files().neededBytes(client);
   }
 
   @Override
@@ -615,6 +621,7 @@ public final class SqlJobStore implements JobStore {
     maintenance.fileRetention().start();
     if (ownership.mayClaim()) {
       maintenance.counts().start();
+      maintenance.quota().start();
     }
   }
 
@@ -637,6 +644,7 @@ public final class SqlJobStore implements JobStore {
     beforeClose.run();
     queue.watch().close();
     maintenance.counts().close();
+    maintenance.quota().close();
     claims.close();
     maintenance.retention().close();
     maintenance.fileRetention().close();

@@ -40,9 +40,9 @@ import org.slf4j.event.Level;
  *
  * <p>For example, a video is split into parts, which are converted and merged. Each part is deleted
  * once its child job has succeeded, and the converted parts once the entire tree has succeeded. The
- * original video then counts against {@code max-kept-size}. The merged video is protected for an
- * hour, during which it counts against its client's quota. After that it is retained until {@code
- * max-results-size} is reached or another job needs the disk space.
+ * original video then counts against {@code max-kept-size}. The merged video is {@linkplain
+ * ResultsQuota protected} until its owner has downloaded it, or for a day by default. After that it
+ * is retained until {@code max-results-size} is reached or another job needs the disk space.
  */
 public final class FileRetention implements Reclaimer, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(FileRetention.class);
@@ -63,6 +63,7 @@ public final class FileRetention implements Reclaimer, AutoCloseable {
 
   private final Database database;
   private final SqlJobFiles files;
+  private final ResultsQuota quota;
   private final JobStoreConfig config;
   private final InstantSource clock;
   private final PeriodicTask task =
@@ -88,9 +89,14 @@ public final class FileRetention implements Reclaimer, AutoCloseable {
   private record Demand(long wantedFree, Purpose purpose) {}
 
   public FileRetention(
-      Database database, SqlJobFiles files, JobStoreConfig config, InstantSource clock) {
+      Database database,
+      SqlJobFiles files,
+      ResultsQuota quota,
+      JobStoreConfig config,
+      InstantSource clock) {
     this.database = database;
     this.files = files;
+    this.quota = quota;
     this.config = config;
     this.hadSpaceAt = clock.instant();
     this.clock = clock;
@@ -98,7 +104,7 @@ public final class FileRetention implements Reclaimer, AutoCloseable {
     // peak from the results that are already stored, so that they are not evicted just because less
     // space is free after the restart.
     readAccounts();
-    long kept = accounts.bytes(FileState.RESULTS) + freshBytes();
+    long kept = accounts.bytes(FileState.RESULTS) + protectedFileBytes();
     var _ = peakSpace.update(Math.min(2 * kept, diskSpace().total()), hadSpaceAt);
   }
 
@@ -121,6 +127,8 @@ public final class FileRetention implements Reclaimer, AutoCloseable {
       review();
       deleteUnused();
       resultsLimit = resultsLimit();
+      quota.setFiles(
+          new ProtectedBytes(accounts.byClient(Set.of(FileState.PROTECTED)), resultsLimit));
       evict(
           FileState.DISPOSABLE,
           config.maxKeptBytes(),
@@ -128,9 +136,9 @@ public final class FileRetention implements Reclaimer, AutoCloseable {
           "they exceed grapevine.storage.max-kept-size");
       evict(
           FileState.RESULTS,
+          Math.max(0, resultsLimit - protectedBytes()),
           resultsLimit,
-          resultsLimit,
-          "they exceed grapevine.storage.max-results-size (%s bytes)".formatted(resultsLimit));
+          "results exceed grapevine.storage.max-results-size (%s bytes)".formatted(resultsLimit));
       if (isInFolder()) {
         freeDiskSpace();
       }
@@ -151,10 +159,14 @@ public final class FileRetention implements Reclaimer, AutoCloseable {
 
   private void review() {
     files.countBegins();
+    Instant now = clock.instant();
     boolean hasMore =
         files
             .query(
-                files.sql("is_review_due").with("now", clock.instant()),
+                files
+                    .sql("is_review_due")
+                    .with("now", now)
+                    .with("protected_since", config.protectedSince(now)),
                 (row, _) -> row.getBoolean(1))
             .getFirst();
     boolean isComplete = !hasMore;
@@ -167,7 +179,7 @@ public final class FileRetention implements Reclaimer, AutoCloseable {
     // After an incomplete review the totals are missing some new files, so keep the bytes that were
     // provisionally charged to each client's quota.
     if (isComplete) {
-      files.counted(accounts.byClient(FileState.IN_QUOTA));
+      files.counted(accounts.byClient(Set.of(FileState.NEEDED)));
     }
   }
 
@@ -186,16 +198,20 @@ public final class FileRetention implements Reclaimer, AutoCloseable {
     return switch (database.blobs().place()) {
       case FOLDER ->
           peakSpace.update(
-                  diskSpace().free() + accounts.bytes(FileState.EVICTABLE) + freshBytes(),
+                  diskSpace().free() + accounts.bytes(FileState.EVICTABLE) + protectedBytes(),
                   clock.instant())
               / 2;
-      case DATABASE -> 20L << 30;
+      case DATABASE -> ResultsQuota.DATABASE_LIMIT;
       case BUCKET -> 1L << 40;
     };
   }
 
-  private long freshBytes() {
-    return accounts.bytes(Set.of(FileState.FRESH));
+  private long protectedFileBytes() {
+    return accounts.bytes(Set.of(FileState.PROTECTED));
+  }
+
+  private long protectedBytes() {
+    return protectedFileBytes() + quota.rowBytes();
   }
 
   /**
@@ -272,7 +288,7 @@ public final class FileRetention implements Reclaimer, AutoCloseable {
   }
 
   private FileReview reviewIn(WriteBatch batch) {
-    return new FileReview(batch, database, files, clock.instant());
+    return new FileReview(batch, database, files, config, clock.instant());
   }
 
   /**
@@ -305,13 +321,12 @@ public final class FileRetention implements Reclaimer, AutoCloseable {
 
   @Override
   public long expiringBytes() {
-    return freshBytes() + database.blobs().unusedBytes();
+    return protectedFileBytes() + database.blobs().unusedBytes();
   }
 
   /** Returns the statistics from the latest pass. Does not block. */
   public FileUsage usage() {
-    long results =
-        accounts.bytes(Set.of(FileState.RESULT, FileState.DEAD_PAYLOAD, FileState.FRESH));
+    long results = accounts.bytes(FileState.RESULTS) + protectedBytes();
     // Report a lower limit if the disk would fill up before the configured limit is reached.
     DiskSpace disk = isInFolder() ? database.folder().quota().latestDiskSpace() : DiskSpace.UNKNOWN;
     long fitting = results + Math.max(0, disk.aboveReserve() + evictableBytes(Purpose.UPLOAD));
@@ -319,6 +334,8 @@ public final class FileRetention implements Reclaimer, AutoCloseable {
         accounts.bytes(EnumSet.allOf(FileState.class)),
         results,
         Math.min(resultsLimit, fitting),
+        protectedBytes(),
+        Math.max(quota.fullest().ratio(), (double) protectedBytes() / Math.max(1, fitting)),
         evicted.getOrDefault(FileState.RESULT, 0L)
             + evicted.getOrDefault(FileState.DEAD_PAYLOAD, 0L),
         evicted.getOrDefault(FileState.RELEASED, 0L)

@@ -3,6 +3,7 @@ package io.grapevine.storage.maintenance;
 import io.grapevine.files.FileFolder;
 import io.grapevine.job.JobId;
 import io.grapevine.job.data.Digest;
+import io.grapevine.storage.JobStoreConfig;
 import io.grapevine.storage.files.SqlJobFiles;
 import io.grapevine.storage.files.SqlJobFiles.Role;
 import io.grapevine.storage.sql.Columns;
@@ -43,15 +44,15 @@ import org.springframework.jdbc.core.RowMapper;
  *
  * <p>For example, a waiting job's payload is {@code NEEDED} and depends on that job. The
  * transaction that fails the job inserts it into {@code changed_jobs}. The next review finds the
- * use through that row, makes it {@code FRESH}, and schedules another review an hour later, when it
- * becomes a {@code DEAD_PAYLOAD}.
+ * use through that row, and makes it {@code PROTECTED}. When the protection has ended, another
+ * review makes it a {@code DEAD_PAYLOAD}.
  *
  * <p>Other transactions only insert such change records, and reviews are serialized by {@link
  * StoreLock#BLOBS}. So if a review misses a change, a later review always sees its record.
  */
 final class FileReview {
-  /** The minimum retention time for unreferenced uploads, results, and dead jobs' files. */
-  private static final long MIN_KEPT_NANOS = Duration.ofHours(1).toNanos();
+  /** How long an upload is retained if no job references it. */
+  private static final long UPLOAD_KEPT_NANOS = Duration.ofHours(1).toNanos();
 
   /**
    * The interval after which a {@code NEEDED} file reference is reviewed even without a change
@@ -68,6 +69,7 @@ final class FileReview {
   private final Database database;
   private final SqlJobFiles files;
   private final long now;
+  private final long protectedSince;
 
   /** The updates that have not been sent yet, grouped by their SQL. */
   private final Map<String, List<Sql>> changes = new LinkedHashMap<>();
@@ -93,11 +95,13 @@ final class FileReview {
   }
 
   /** The caller must hold {@link StoreLock#BLOBS}. */
-  FileReview(WriteBatch batch, Database database, SqlJobFiles files, Instant now) {
+  FileReview(
+      WriteBatch batch, Database database, SqlJobFiles files, JobStoreConfig config, Instant now) {
     this.batch = batch;
     this.database = database;
     this.files = files;
     this.now = Columns.nanos(now);
+    this.protectedSince = config.protectedSince(now);
   }
 
   // States
@@ -124,7 +128,20 @@ final class FileReview {
         it ->
             change(
                 sql("delete_changed_job").with("job", it.getKey()).with("nonce", it.getValue())));
+    int downloaded =
+        forEach(
+            sql("next_downloads").with("limit", BATCH_SIZE),
+            download -> {
+              change(ofDownload("make_downloaded_due", download));
+              change(ofDownload("mark_download_reviewed", download));
+            });
+    send();
     int due = forEach(sql("due_uses").with("now", now).with("limit", BATCH_SIZE), this::review);
+    send();
+    int expired =
+        forEach(
+            sql("expired_uses").with("protected_since", protectedSince).with("limit", BATCH_SIZE),
+            this::review);
     int deleted =
         forEach(
             sql("next_changed_files").with("limit", BATCH_SIZE),
@@ -135,7 +152,7 @@ final class FileReview {
                       .with("nonce", file.getLong("nonce")));
             });
     recount();
-    return jobs.size() == BATCH_SIZE || due == BATCH_SIZE || deleted == BATCH_SIZE;
+    return List.of(jobs.size(), downloaded, due, expired, deleted).contains(BATCH_SIZE);
   }
 
   /**
@@ -144,8 +161,8 @@ final class FileReview {
   private void review(ResultSet use) throws SQLException {
     long since = use.getLong("since");
     if (roleOf(use) == Role.UPLOAD) {
-      if (since + MIN_KEPT_NANOS > now) {
-        setState(use, FileState.NEEDED, since + MIN_KEPT_NANOS, null);
+      if (since + UPLOAD_KEPT_NANOS > now) {
+        setState(use, FileState.NEEDED, since + UPLOAD_KEPT_NANOS, null);
       } else {
         delete(use);
       }
@@ -158,13 +175,13 @@ final class FileReview {
             .with("digest", use.getBytes("digest"))
             .with("role", Role.UPLOAD)
             .with("since", since));
-    long freshUntil = use.getLong("fresh_since") + MIN_KEPT_NANOS;
     if (use.getBoolean("is_spent")) {
       delete(use);
     } else if (use.getBytes("needed_by") != null) {
       setState(use, FileState.NEEDED, now + MAX_UNREVIEWED_NANOS, use.getBytes("needed_by"));
-    } else if (freshUntil > now) {
-      setState(use, FileState.FRESH, freshUntil, use.getBytes("latest_job"));
+    } else if (use.getObject("protects_from") != null
+        && use.getLong("protects_from") > protectedSince) {
+      setState(use, FileState.PROTECTED, null, use.getBytes("latest_job"));
     } else {
       setState(use, evictableState(use), null, use.getBytes("latest_job"));
     }
@@ -194,6 +211,9 @@ final class FileReview {
         ofUse("set_state", use)
             .with("state", state.column())
             .with("review_at", reviewAt)
+            .with(
+                "protected_since",
+                state == FileState.PROTECTED ? use.getLong("protects_from") : null)
             .with("depends_on", dependsOn));
   }
 
@@ -310,7 +330,7 @@ final class FileReview {
       rowsLeft -=
           forEach(
               ofFile("evictable_uses", file.key())
-                  .with("fresh_after", now - MIN_KEPT_NANOS)
+                  .with("protected_since", protectedSince)
                   .with("limit", rowsLeft),
               use -> {
                 roots.add(Columns.job(use, "root"));
@@ -361,6 +381,12 @@ final class FileReview {
 
   private Sql ofFile(String name, FileKey file) {
     return sql(name).with("digest", file.digest()).with("client", file.client());
+  }
+
+  private Sql ofDownload(String name, ResultSet download) throws SQLException {
+    return sql(name)
+        .with("job", download.getBytes("job"))
+        .with("digest", download.getBytes("digest"));
   }
 
   private Sql ofUse(String name, ResultSet use) throws SQLException {

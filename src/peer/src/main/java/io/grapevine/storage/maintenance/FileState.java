@@ -20,18 +20,18 @@ public enum FileState {
   RESULT,
   /** The file is in the payload of a dead job, which cannot be retried without it. */
   DEAD_PAYLOAD,
-  /** The file is protected until an hour after its job has finished. */
-  FRESH,
+  /**
+   * The file is in the result of a {@linkplain ResultsQuota protected} job, or in its payload if it
+   * is dead.
+   */
+  PROTECTED,
   /** The file is needed by an unfinished job or a pending callback, or was uploaded recently. */
   NEEDED;
-
-  /** The states that count against a client's quota. */
-  public static final Set<FileState> IN_QUOTA = Set.of(FRESH, NEEDED);
 
   /** The states of files that no client is expected to download. */
   public static final Set<FileState> DISPOSABLE = Set.of(RELEASED, SPENT_PAYLOAD);
 
-  /** The states that count against the size limit for results. */
+  /** The evictable states that count against the size limit for results. */
   static final Set<FileState> RESULTS = Set.of(RESULT, DEAD_PAYLOAD);
 
   public static final Set<FileState> EVICTABLE =

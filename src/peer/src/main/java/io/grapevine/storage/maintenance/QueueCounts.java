@@ -8,6 +8,7 @@ import io.grapevine.coordination.queue.StoredQueue;
 import io.grapevine.coordination.queue.StoredQueue.Size;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.JobStatus;
 import io.grapevine.job.WorkType;
 import io.grapevine.storage.rows.JobTables;
 import io.grapevine.storage.sql.Columns;
@@ -60,7 +61,8 @@ public final class QueueCounts implements StoredQueue, AutoCloseable {
 
   private volatile Duration countTook = Duration.ZERO;
   private volatile Map<String, Long> keys = Map.of();
-  private final LongAdder deletedEarly = new LongAdder();
+  private final LongAdder deadDeletedEarly = new LongAdder();
+  private final LongAdder resultsDeletedEarly = new LongAdder();
   private final LongAdder deadChanges = new LongAdder();
   private volatile DeadJobs deadJobs = new DeadJobs(Map.of(), 0, 0);
 
@@ -289,13 +291,23 @@ public final class QueueCounts implements StoredQueue, AutoCloseable {
     return keys.getOrDefault(client, 0L);
   }
 
-  void deletedEarly(long deadJobs) {
-    deletedEarly.add(deadJobs);
+  /**
+   * Counts evicted jobs that were neither released nor blank. If such a job was cancelled, its
+   * children had results.
+   */
+  void deletedEarly(JobStatus outcome, long jobs) {
+    boolean hadResults = outcome == JobStatus.SUCCEEDED || outcome == JobStatus.CANCELLED;
+    (hadResults ? resultsDeletedEarly : deadDeletedEarly).add(jobs);
+  }
+
+  @Override
+  public long resultsDeletedEarly() {
+    return resultsDeletedEarly.sum();
   }
 
   @Override
   public long deadJobsDeletedEarly() {
-    return deletedEarly.sum();
+    return deadDeletedEarly.sum();
   }
 
   @Override

@@ -4,11 +4,8 @@ import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.coordination.queue.StoredQueue;
 import io.grapevine.coordination.queue.StoredQueue.Size;
 import io.grapevine.files.DiskSpace;
-import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
-import io.grapevine.job.Outcome;
-import io.grapevine.job.data.Bytes;
 import io.grapevine.storage.JobStoreConfig;
 import io.grapevine.storage.rows.JobDeletions;
 import io.grapevine.storage.rows.JobTables;
@@ -33,17 +30,22 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 import org.springframework.jdbc.core.RowMapper;
 
 /**
  * Deletes finished jobs that exceed the age, count or size limits. It uses small transactions, so
  * that other writes are not delayed for long. Requesters that share a database each apply their own
  * limits to all jobs.
+ *
+ * <p>A {@linkplain ResultsQuota protected} job is deleted only for its age. The count and size
+ * limits neither count it nor evict it.
  *
  * <p>Successful and dead jobs have separate limits, because users need to inspect dead jobs, and a
  * stream of successes must not evict them. When a limit is exceeded, the oldest jobs of the largest
@@ -53,9 +55,9 @@ import org.springframework.jdbc.core.RowMapper;
  *
  * <p>Only bytes stored in rows count here, so files never cause a job to be deleted; see {@link
  * FileRetention}. Before any successful job is deleted because of the size limit, the large
- * payloads of successful jobs are dropped, since clients mostly need the result. These payloads are
- * also dropped when SQLite's disk is nearly full, and successful jobs that their clients have
- * released are then deleted entirely.
+ * payloads of successful jobs are dropped, since clients mostly need the result. That includes the
+ * payloads of protected jobs. These payloads are also dropped when SQLite's disk is nearly full,
+ * and successful jobs that their clients have released are then deleted entirely.
  *
  * <p>A tree counts as one job with the total size of all its jobs, and its children are deleted
  * after its root. So does a series of retries, which has the age of its latest job, and its latest
@@ -63,11 +65,12 @@ import org.springframework.jdbc.core.RowMapper;
  * the jobs that wait for it have been updated. An idempotency key is retained for a day, even if
  * its job is deleted earlier.
  *
- * <p>Counting scans an entire index, so a large store is recounted only after it has grown by 1%.
- * The cost is thus proportional to the rate of change, and the limits may be exceeded by that
+ * <p>Counting scans all unprotected jobs, so a large store is recounted only after it has grown by
+ * 1%. The cost is thus proportional to the rate of change, and the limits may be exceeded by that
  * margin.
  */
 public final class Retention implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Retention.class);
 
   private static final Duration INTERVAL = Duration.ofSeconds(30);
 
@@ -78,12 +81,6 @@ public final class Retention implements AutoCloseable {
   private static final Duration TEMPORARY_INTERVAL = Duration.ofSeconds(2);
 
   private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(60);
-
-  /**
-   * The minimum retention of a large tree. Its rows may exceed the whole byte limit, and its client
-   * still needs time to read them.
-   */
-  private static final Duration MIN_LARGE_KEPT = Duration.ofMinutes(10);
 
   /** Maximum number of rows that one statement counts. */
   private static final int ROWS_PER_COUNT = 50_000;
@@ -136,6 +133,11 @@ public final class Retention implements AutoCloseable {
   // These fields describe the latest count, and are guarded by this.
   private List<Account> counted = List.of();
   private long countedRows;
+  private boolean hasProtected;
+
+  /** The jobs that finished after this time may be protected, and were counted as such. */
+  private long protectedSince = Long.MAX_VALUE;
+
   private long changesAtCount;
   private Instant countedAt = Instant.EPOCH;
 
@@ -189,14 +191,11 @@ public final class Retention implements AutoCloseable {
     countedAt = clock.instant();
   }
 
-  /** Adds a job that this requester has finished to the growth estimate. Does not block. */
-  public void recordGrowth(Job job) {
-    long result =
-        Optional.ofNullable(job.outcome())
-            .map(Outcome::receipt)
-            .map(it -> it.usage().resultSize())
-            .orElse(0L);
-    grownBytes.add(job.spec().payload().inlineSize() + Math.min(result, Bytes.MAX_PIECE));
+  /**
+   * Adds the size of a job that this requester has finished to the growth estimate. Does not block.
+   */
+  void recordGrowth(long bytes) {
+    grownBytes.add(bytes);
   }
 
   private boolean isCountDue() {
@@ -206,38 +205,24 @@ public final class Retention implements AutoCloseable {
     boolean mayHaveExpired =
         changes > 0
             && (age.compareTo(config.keptFor()) > 0 || age.compareTo(config.deadKeptFor()) > 0);
+    // The number of unprotected jobs also grows while the store is idle.
+    boolean mayHaveLostProtection =
+        hasProtected && age.compareTo(config.keptAtLeast().dividedBy(GROWTH_DIVISOR)) > 0;
     return countedRows <= QueueCounts.FEW_ROWS
         || changes > countedRows / GROWTH_DIVISOR
         || grownBytes.sum() > config.maxKeptBytes() / GROWTH_DIVISOR
         || isDiskShort()
         || mayHaveExpired
+        || mayHaveLostProtection
         || age.compareTo(MAX_COUNT_AGE) > 0;
-  }
-
-  /**
-   * Returns the total size of a client's large, recently finished jobs that cannot be deleted yet.
-   */
-  public long protectedBytesOf(String client) {
-    return database
-        .query(
-            sql("spared_bytes")
-                .with("client", client)
-                .with("spared_since", sparedSince())
-                .with("max_small_size", Bytes.MAX_ARRAY),
-            (row, _) -> row.getLong(1))
-        .single();
-  }
-
-  private long sparedSince() {
-    return Columns.nanos(clock.instant().minus(MIN_LARGE_KEPT));
   }
 
   private void deleteOld(Account account) {
     Duration keptFor = account.outcome.isDead() ? config.deadKeptFor() : config.keptFor();
     long before = Columns.nanos(clock.instant().minus(keptFor));
-    boolean mayHaveMore = account.oldest < before;
+    boolean mayHaveMore = true;
     while (mayHaveMore && !task.isClosed()) {
-      mayHaveMore = deleteOldest(account, Long.MAX_VALUE, before, EVERYTHING).jobs() > 0;
+      mayHaveMore = !deleteOldest(account, before, before, EVERYTHING).isEmpty();
     }
   }
 
@@ -245,7 +230,7 @@ public final class Retention implements AutoCloseable {
     Sql oldest = sql("oldest_released").with("limit", JOBS_PER_WRITE);
     boolean mayHaveMore = true;
     while (mayHaveMore && isDiskShort() && !task.isClosed()) {
-      mayHaveMore = delete(finished(oldest)).jobs() == JOBS_PER_WRITE;
+      mayHaveMore = delete(finished(oldest)).size() == JOBS_PER_WRITE;
     }
   }
 
@@ -258,35 +243,46 @@ public final class Retention implements AutoCloseable {
     DiskSpace disk = database.diskSpace();
     long shortage = disk.reserve() - disk.forNewJobs();
     long surplus =
-        successes.stream().mapToLong(it -> it.size.bytes()).sum() - config.maxKeptBytes();
-    long sparedSince = shortage > 0 ? Long.MAX_VALUE : sparedSince();
+        successes.stream().mapToLong(it -> it.size.bytes()).sum()
+            + protectedPayloadBytes()
+            - config.maxKeptBytes();
     Map<String, Long> freed = new HashMap<>();
     long left = successes.isEmpty() ? 0 : Math.max(shortage, surplus);
     while (left > 0 && !task.isClosed()) {
       long chunk = Math.min(left, BYTES_PER_WRITE);
-      List<Payload> dropped = call(batch -> dropOldest(batch, chunk, sparedSince));
-      dropped.forEach(it -> freed.merge(it.client(), it.bytes(), Long::sum));
+      long since = protectedSince;
+      List<Payload> dropped = call(batch -> dropOldest(batch, chunk, since));
+      dropped.stream()
+          .filter(it -> !it.isOfProtectedJob())
+          .forEach(it -> freed.merge(it.client(), it.bytes(), Long::sum));
       left = dropped.isEmpty() ? 0 : left - dropped.stream().mapToLong(Payload::bytes).sum();
     }
     successes.forEach(
         it -> it.size = it.size.minus(new Size(0, freed.getOrDefault(it.client, 0L))));
   }
 
+  private long protectedPayloadBytes() {
+    Sql sum = sql("count_protected_payloads").with("protected_since", protectedSince);
+    return hasProtected ? database.query(sum, (row, _) -> row.getLong(1)).single() : 0;
+  }
+
   /**
    * Drops the oldest payloads until {@code bytes} bytes have been freed, and returns the dropped
    * payloads.
    */
-  private List<Payload> dropOldest(WriteBatch batch, long bytes, long sparedSince)
+  private List<Payload> dropOldest(WriteBatch batch, long bytes, long protectedSince)
       throws SQLException {
     List<Payload> oldest =
         batch.query(
             sql("next_payloads")
-                .with("max_small_size", Bytes.MAX_ARRAY)
-                .with("spared_since", sparedSince)
+                .with("protected_since", protectedSince)
                 .with("limit", JOBS_PER_WRITE),
             (row, _) ->
                 new Payload(
-                    Columns.job(row, "id"), row.getString("client"), row.getLong("payload_size")));
+                    Columns.job(row, "id"),
+                    row.getString("client"),
+                    row.getLong("payload_size"),
+                    row.getBoolean("is_protected")));
     int count = 0;
     for (long sum = 0; sum < bytes && count < oldest.size(); count++) {
       sum += oldest.get(count).bytes();
@@ -300,6 +296,7 @@ public final class Retention implements AutoCloseable {
   private void deleteSurplus(List<Account> group) {
     List<Account> accounts = new ArrayList<>(group);
     Size kept = accounts.stream().map(account -> account.size).reduce(Size.ZERO, Size::plus);
+    Map<Account, Long> unreleased = new LinkedHashMap<>();
     while ((kept.jobs() > config.maxKept() || kept.bytes() > config.maxKeptBytes())
         && !accounts.isEmpty()
         && !task.isClosed()) {
@@ -312,15 +309,31 @@ public final class Retention implements AutoCloseable {
           new Size(
               kept.jobs() - config.maxKept(),
               Math.min(kept.bytes() - config.maxKeptBytes(), account.size.bytes() / 8));
-      Size deleted = deleteOldest(account, sparedSince(), Long.MAX_VALUE, surplus);
-      kept = kept.minus(deleted);
-      if (account.outcome.isDead() && account.outcome != JobStatus.CANCELLED) {
-        counts.deletedEarly(deleted.jobs());
+      List<Finished> deleted = deleteOldest(account, protectedSince, Long.MAX_VALUE, surplus);
+      kept = kept.minus(sizeOf(deleted));
+      long lost = deleted.stream().filter(it -> !it.isUnprotected()).count();
+      if (lost > 0) {
+        counts.deletedEarly(account.outcome, lost);
+        unreleased.merge(account, lost, Long::sum);
       }
-      if (deleted.jobs() == 0) {
+      if (deleted.isEmpty()) {
         accounts.remove(account);
       }
     }
+    unreleased.forEach(this::logEviction);
+  }
+
+  private void logEviction(Account account, long jobs) {
+    // A temporary store is expected to forget, and evicts every few seconds.
+    LOG.atLevel(database.isDurable() ? Level.WARN : Level.DEBUG)
+        .log(
+            "Deleted the {} oldest unreleased {} jobs of the client {}, because finished jobs"
+                + " exceed grapevine.storage.max-kept or max-kept-size. Raise those limits, or"
+                + " lower {}.",
+            jobs,
+            account.outcome,
+            account.client,
+            account.outcome.isDead() ? "dead-kept-for" : "kept-for");
   }
 
   /**
@@ -359,30 +372,19 @@ public final class Retention implements AutoCloseable {
     countedRows = 0;
     changesAtCount = counts.changes();
     grownBytes.reset();
+    hasProtected = false;
+    protectedSince = config.protectedSince(clock.instant());
     Map<List<String>, Account> accounts = new LinkedHashMap<>();
-    List<Sum> chunk = List.of(new Sum("", "", "", 0, 0, Size.ZERO, 0));
+    List<Sum> chunk = List.of(new Sum("", "", "", false, 0, 0, Size.ZERO, 0));
     for (long rows = ROWS_PER_COUNT; rows == ROWS_PER_COUNT; countedRows += rows) {
-      Sum last = chunk.getLast();
-      chunk =
-          database
-              .query(
-                  sql("count_finished")
-                      .with("max_small_size", Bytes.MAX_ARRAY)
-                      .with("spared_since", sparedSince())
-                      .with("last_outcome", last.outcome())
-                      .with("last_client", last.client())
-                      .with("last_finished_at", last.latest())
-                      .with("limit", ROWS_PER_COUNT),
-                  Sum::of)
-              .list();
+      chunk = chunkAfter(chunk.getLast());
       rows = chunk.stream().mapToLong(Sum::rows).sum();
       for (Sum sum : chunk) {
+        hasProtected |= endsProtected(sum);
         if (sum.oldest() != Long.MAX_VALUE) {
-          Account account =
-              accounts.computeIfAbsent(
-                  List.of(sum.countedAs(), sum.client()), _ -> new Account(sum));
-          account.size = account.size.plus(sum.size());
-          account.oldest = Math.min(account.oldest, sum.oldest());
+          accounts
+              .computeIfAbsent(List.of(sum.countedAs(), sum.client()), _ -> new Account(sum))
+              .add(sum);
         }
       }
     }
@@ -391,31 +393,63 @@ public final class Retention implements AutoCloseable {
   }
 
   /**
-   * Deletes an account's oldest finished jobs and batches.
+   * Reads the next chunk. It skips the rest of an account's protected jobs, which may be millions.
+   */
+  private List<Sum> chunkAfter(Sum last) {
+    return database.list(
+        sql("count_finished")
+            .with("protected_since", protectedSince)
+            .with("last_outcome", last.outcome())
+            .with("last_client", last.client())
+            .with("last_unprotected", last.isUnprotected())
+            .with("last_finished_at", endsProtected(last) ? Long.MAX_VALUE : last.latest())
+            .with("limit", ROWS_PER_COUNT),
+        Sum::of);
+  }
+
+  private boolean endsProtected(Sum sum) {
+    return !sum.isUnprotected() && sum.latest() > protectedSince;
+  }
+
+  /**
+   * Deletes an account's oldest finished jobs and batches, and returns them.
    *
-   * @param sparedSince the finish time after which large jobs are exempt
-   * @param before the time before which a job must have finished to be deleted
+   * @param resultsBefore the time before which a job with an unreleased result must have finished
+   * @param othersBefore the time before which a released or blank job must have finished
    * @param surplus the number of jobs and bytes to free; deletion stops once both are reached
    */
-  private Size deleteOldest(Account account, long sparedSince, long before, Size surplus) {
-    List<Finished> oldest =
-        finished(
+  private List<Finished> deleteOldest(
+      Account account, long resultsBefore, long othersBefore, Size surplus) {
+    List<Finished> oldest = new ArrayList<>(oldest(account, false, resultsBefore));
+    oldest.addAll(oldest(account, true, othersBefore));
+    oldest.sort(Comparator.comparingLong(Finished::at));
+    List<Finished> jobs = covering(surplus, oldest.stream().limit(JOBS_PER_WRITE).toList());
+    List<Finished> deleted = delete(jobs);
+    jobs.forEach(job -> account.oldest.put(job.isUnprotected(), job.at()));
+    account.size = account.size.minus(sizeOf(deleted));
+    return deleted;
+  }
+
+  /**
+   * Returns the oldest of an account's jobs that have the given value in the column {@code
+   * unprotected}.
+   */
+  private List<Finished> oldest(Account account, boolean isUnprotected, long before) {
+    long oldest = account.oldest.getOrDefault(isUnprotected, Long.MAX_VALUE);
+    return oldest >= before
+        ? List.of()
+        : finished(
             sql("oldest_finished")
                 .with("outcome", account.outcome)
                 .with("client", account.client)
-                .with("oldest", account.oldest)
+                .with("unprotected", isUnprotected)
+                .with("oldest", oldest)
                 .with("before", before)
-                .with("max_small_size", Bytes.MAX_ARRAY)
-                .with("spared_since", sparedSince)
                 .with("limit", JOBS_PER_WRITE));
-    List<Finished> jobs = covering(surplus, oldest);
-    if (jobs.isEmpty()) {
-      return Size.ZERO;
-    }
-    Size deleted = delete(jobs);
-    account.oldest = jobs.getLast().at();
-    account.size = account.size.minus(deleted);
-    return deleted;
+  }
+
+  private static Size sizeOf(List<Finished> jobs) {
+    return new Size(jobs.size(), jobs.stream().mapToLong(Finished::bytes).sum());
   }
 
   /** Returns the shortest prefix of the jobs that covers the surplus, or all jobs if none does. */
@@ -439,12 +473,18 @@ public final class Retention implements AutoCloseable {
     RowMapper<Finished> mapper =
         (row, _) ->
             new Finished(
-                Columns.job(row, "id"), row.getLong("content_size"), row.getLong("finished_at"));
+                Columns.job(row, "id"),
+                row.getLong("content_size"),
+                row.getLong("finished_at"),
+                row.getInt("unprotected") == 1);
     return call(batch -> batch.query(query, mapper));
   }
 
-  /** Deletes jobs with their series, except those whose rows are locked. */
-  private Size delete(List<Finished> jobs) {
+  /**
+   * Deletes jobs with their series, except those whose rows are locked, and returns the deleted
+   * ones.
+   */
+  private List<Finished> delete(List<Finished> jobs) {
     List<JobId> ids = jobs.stream().map(Finished::id).toList();
     Set<JobId> gone = new LinkedHashSet<>();
     for (List<JobId> left = ids; !left.isEmpty() && !task.isClosed(); ) {
@@ -455,8 +495,7 @@ public final class Retention implements AutoCloseable {
       left = step.left();
     }
     gone.forEach(listener);
-    List<Finished> deleted = jobs.stream().filter(job -> gone.contains(job.id())).toList();
-    return new Size(deleted.size(), deleted.stream().mapToLong(Finished::bytes).sum());
+    return jobs.stream().filter(job -> gone.contains(job.id())).toList();
   }
 
   private void shrinkFile() {
@@ -510,6 +549,7 @@ public final class Retention implements AutoCloseable {
       String outcome,
       String countedAs,
       String client,
+      boolean isUnprotected,
       long rows,
       long latest,
       Size size,
@@ -519,6 +559,7 @@ public final class Retention implements AutoCloseable {
           row.getString("outcome"),
           row.getString("counted_as"),
           row.getString("client"),
+          row.getInt("unprotected") == 1,
           row.getLong("row_count"),
           row.getLong("latest"),
           new Size(row.getLong("job_count"), row.getLong("bytes")),
@@ -526,9 +567,9 @@ public final class Retention implements AutoCloseable {
     }
   }
 
-  private record Finished(JobId id, long bytes, long at) {}
+  private record Finished(JobId id, long bytes, long at, boolean isUnprotected) {}
 
-  private record Payload(JobId job, String client, long bytes) {}
+  private record Payload(JobId job, String client, long bytes, boolean isOfProtectedJob) {}
 
   /** The finished jobs of one client with one outcome. */
   private static final class Account {
@@ -537,15 +578,19 @@ public final class Retention implements AutoCloseable {
     Size size = Size.ZERO;
 
     /**
-     * A lower bound on the finish time of this account's deletable jobs, so that the next query can
-     * skip older rows.
+     * For each value of the column {@code unprotected}, a lower bound on the finish time of this
+     * account's deletable jobs, so that the next query can skip older rows.
      */
-    long oldest;
+    final Map<Boolean, Long> oldest = new HashMap<>();
 
     Account(Sum first) {
       this.client = first.client();
       this.outcome = JobStatus.valueOf(first.countedAs());
-      this.oldest = first.oldest();
+    }
+
+    void add(Sum sum) {
+      size = size.plus(sum.size());
+      oldest.merge(sum.isUnprotected(), sum.oldest(), Math::min);
     }
   }
 }

@@ -68,6 +68,10 @@ final class ParentState {
   /** The number of children, including the last step, whose completion has not been counted yet. */
   private int open;
 
+  /** The number of finished children that leave nothing to fetch. */
+  private int blank;
+
+  private boolean isLastStepBlank;
   private long bytes;
   private int cancelledUpTo;
   private @Nullable JobId lastStep;
@@ -119,9 +123,10 @@ final class ParentState {
    * Records that a child or the last step has finished.
    *
    * @param size the number of bytes that the job occupies in the store
+   * @param isBlank whether the job leaves its owner nothing to fetch
    * @return the child's position in the order of completion, from 1, or -1 for the last step
    */
-  int ended(JobId job, JobStatus outcome, long size) {
+  int ended(JobId job, JobStatus outcome, long size, boolean isBlank) {
     boolean isSuccess = outcome == JobStatus.SUCCEEDED;
     if (!isSuccess
         && (firstFailed == null
@@ -132,8 +137,10 @@ final class ParentState {
     open--;
     enter(phase);
     if (job.equals(lastStep)) {
+      isLastStepBlank = isBlank;
       return -1;
     }
+    blank += isBlank ? 1 : 0;
     succeeded += isSuccess ? 1 : 0;
     failed += isSuccess ? 0 : 1;
     return succeeded + failed;
@@ -213,6 +220,20 @@ final class ParentState {
     return stop != null
         && (stop.code() == FailureCode.INTERNAL
             || (summary == null && stop.code() == FailureCode.WORK_FAILED));
+  }
+
+  /**
+   * Returns whether the parent leaves its owner nothing to fetch if it ends with this outcome. A
+   * success has the results of its last step or else of its children, and a cancelled parent keeps
+   * the results that it already has.
+   */
+  boolean isBlankAs(JobStatus outcome) {
+    boolean areChildrenBlank = blank == succeeded + failed;
+    return switch (outcome) {
+      case SUCCEEDED -> lastStep == null ? areChildrenBlank : isLastStepBlank;
+      case CANCELLED -> areChildrenBlank && (lastStep == null || isLastStepBlank);
+      default -> false;
+    };
   }
 
   // Accessors

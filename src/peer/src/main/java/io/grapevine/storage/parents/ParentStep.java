@@ -145,7 +145,8 @@ public final class ParentStep {
       int place,
       String type,
       @Nullable String codeVersion,
-      boolean isOutOfSpace) {}
+      boolean isOutOfSpace,
+      boolean isBlank) {}
 
   /** Signals that the parent's row has changed since it was read, so the step must be restarted. */
   public static final class VersionConflictException extends RuntimeException {}
@@ -419,11 +420,12 @@ public final class ParentStep {
   private void record(JobEvent event, @Nullable Content result) {
     var _ = job.add(event, result);
     UnfinishedJob.Change change = job.change();
+    boolean isBlank = state.isBlankAs(change.job().status());
     Sql claim = sql("claim_parent").with("owner", context.self()).with("id", spec.id());
     writes.add(
         batch -> {
           batch.beforeRows(first -> first.execute(claim));
-          context.jobWriter().update(batch, change);
+          context.jobWriter().update(batch, change.withBlank(isBlank));
         });
     commit(event instanceof JobEvent.Concluded);
     var _ = job.written(change);
@@ -576,7 +578,8 @@ public final class ParentStep {
                 it.getInt("place"),
                 it.getString("type"),
                 it.getString("code_version"),
-                it.getInt("out_of_space") == 1);
+                it.getInt("out_of_space") == 1,
+                it.getInt("unprotected") == 1);
     Sql uncounted =
         sql("uncounted_children").with("parent", spec.id()).with("limit", MAX_CHILDREN_PER_STEP);
     List<Uncounted> ended = context.database().call(batch -> batch.query(uncounted, mapper));
@@ -590,7 +593,11 @@ public final class ParentStep {
       boolean isAdopted = found != null && !spec.id().equals(found.spec().parent());
       Optional.ofNullable(child.codeVersion()).ifPresent(it -> state.ranWith(child.type(), it));
       int sequence =
-          state.ended(child.job(), child.outcome(), isAdopted ? 0 : child.bytes() + ROW_BYTES);
+          state.ended(
+              child.job(),
+              child.outcome(),
+              isAdopted ? 0 : child.bytes() + ROW_BYTES,
+              child.isBlank());
       writes.add(
           batch -> {
             batch.add(sql("mark_counted").with("id", child.job()));

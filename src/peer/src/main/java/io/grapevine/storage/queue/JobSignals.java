@@ -120,7 +120,7 @@ public final class JobSignals {
       queue.run();
     }
     maintenance.counts().changed(job.spec(), -1);
-    maintenance.retention().recordGrowth(job);
+    maintenance.recordGrowth(job);
     if (job.status().isDead()) {
       maintenance.counts().deadJobsChanged();
     }

@@ -139,7 +139,7 @@ public final class SqlTreeOrder implements TreeOrder {
    * of the non-evictable files.
    */
   private long quarter(long left) {
-    return (left + files.neededBytes()) / 4;
+    return (left + files.neededBytes() + quota().reclaimer().expiringBytes()) / 4;
   }
 
   private boolean isShort(String client, Supplier<Long> left) {

@@ -18,6 +18,7 @@ public record JobDeletions(JobTables tables) {
   private static final List<String> DETAILS =
       List.of(
           "file_uses",
+          "downloads",
           "job_labels",
           "job_logs",
           "job_links",

@@ -45,6 +45,12 @@ import org.jspecify.annotations.Nullable;
 public record JobTables(
     PeerId self, Database database, InstantSource clock, Statements statements, SqlJobFiles files) {
 
+  /**
+   * The approximate size of a job's rows and index entries in bytes, excluding its payload, result
+   * and log.
+   */
+  public static final int ROW_BYTES = 2 << 10;
+
   public JobTables(PeerId self, Database database, InstantSource clock) {
     this(
         self,

@@ -49,6 +49,7 @@ public record JobUpdates(
           ContentColumns.bind(sql("finish_job"), "result", change.result())
               .with("finished_at", job.finishedAt())
               .with("size", size)
+              .with("unprotected", change.isBlank())
               .with("code_version", job.spec().parent() == null ? null : job.codeVersion());
     } else if (job.isParent()) {
       update = ContentColumns.bind(sql("await_children"), "result", change.result());

@@ -59,6 +59,7 @@ public final class UnfinishedJob {
    * @param starts the number of covered awards that count against the rate limit
    * @param backoff the delay before the job is due again if it is returned to the queue, or null if
    *     it stays claimed
+   * @param isBlank whether the job has finished, and leaves its owner nothing to fetch
    */
   public record Change(
       int parts,
@@ -66,7 +67,13 @@ public final class UnfinishedJob {
       Job job,
       String history,
       @Nullable Content result,
-      @Nullable Duration backoff) {}
+      @Nullable Duration backoff,
+      boolean isBlank) {
+    /** Returns this change for a parent, whose children determine whether it is blank. */
+    public Change withBlank(boolean blank) {
+      return new Change(parts, starts, job, history, result, backoff, blank);
+    }
+  }
 
   private UnfinishedJob(List<JobEvent> history, String text, Job job) {
     this.history = new ArrayList<>(history);
@@ -183,7 +190,7 @@ public final class UnfinishedJob {
     synchronized (this) {
       parts = pending.stream().takeWhile(isIncluded).toList();
       if (parts.isEmpty()) {
-        return new Change(0, 0, durable, text, null, null);
+        return new Change(0, 0, durable, text, null, null, false);
       }
       starts = starts(parts);
       next = new StringBuilder(text);
@@ -196,7 +203,14 @@ public final class UnfinishedJob {
     List<JobEvent> events = parts.stream().map(Pending::event).filter(Objects::nonNull).toList();
     next.append(HistoryText.lines(number, events, last.after()));
     return new Change(
-        parts.size(), starts, last.after(), next.toString(), last.result(), last.backoff());
+        parts.size(),
+        starts,
+        last.after(),
+        next.toString(),
+        last.result(),
+        last.backoff(),
+        last.after().status().isFinal()
+            && BlankResults.isBlank(last.after().status(), last.result()));
   }
 
   /**

@@ -17,8 +17,8 @@ INSERT INTO ${schema}.changed_jobs (job, nonce) SELECT * FROM ${rows job bytea, 
 INSERT INTO ${schema}.changed_files (digest, client, nonce) SELECT digest, client, :nonce FROM ${schema}.file_uses
 WHERE job ${anyOf :jobs} ON CONFLICT DO NOTHING
 
--- name: release_job
-UPDATE ${schema}.jobs SET released = 1 WHERE id = :id
+-- name: release_jobs
+UPDATE ${schema}.jobs SET released = 1, unprotected = 1 WHERE id ${anyOf :ids} AND released IS NULL
 
 -- name: delete_result_uses
 DELETE FROM ${schema}.file_uses WHERE job = :job AND role = 'RESULT'
@@ -41,6 +41,8 @@ FROM ${idTable :digests}
 
 -- name: is_review_due
 SELECT (SELECT review_at FROM ${schema}.file_uses WHERE review_at <= :now ORDER BY review_at LIMIT 1) IS NOT NULL
+  OR (SELECT protected_since FROM ${schema}.file_uses WHERE protected_since <= :protected_since ORDER BY protected_since LIMIT 1) IS NOT NULL
+  OR (SELECT job FROM ${schema}.downloads WHERE reviewed = 0 ORDER BY reviewed LIMIT 1) IS NOT NULL
   OR (SELECT job FROM ${schema}.changed_jobs ORDER BY job LIMIT 1) IS NOT NULL
   OR (SELECT digest FROM ${schema}.changed_files ORDER BY digest LIMIT 1) IS NOT NULL
 
@@ -62,6 +64,15 @@ SELECT job, digest, role FROM ${schema}.file_uses WHERE depends_on ${anyOf :jobs
 -- name: make_use_due
 UPDATE ${schema}.file_uses SET review_at = 0, depends_on = NULL WHERE job = :job AND digest = :digest AND role = :role
 
+-- name: next_downloads
+SELECT job, digest FROM ${schema}.downloads WHERE reviewed = 0 ORDER BY reviewed LIMIT :limit
+
+-- name: make_downloaded_due
+UPDATE ${schema}.file_uses SET review_at = 0 WHERE depends_on = :job AND digest = :digest
+
+-- name: mark_download_reviewed
+UPDATE ${schema}.downloads SET reviewed = 1 WHERE job = :job AND digest = :digest
+
 -- name: parent_is_out_of_space
 (coalesce(above.out_of_space, 0) = 1 AND above.batch IS NULL)
 
@@ -74,7 +85,7 @@ coalesce(latest.released, CASE WHEN ${parent_is_out_of_space} THEN 1
 -- name: uses
 -- Selects each file reference together with the state of its job tree. The root is looked up each time, because a retry
 -- moves children to another tree. The files of a series are kept as one, so its latest job decides their state. needed_by
--- is the nearest job that still needs the file. fresh_since is the start of the file's one-hour protection, if it has
+-- is the nearest job that still needs the file. protects_from is the start of the file's protection, if it has
 -- one. reused_by is the job whose list a retry cannot use if the file is deleted; the retry of a child has its own
 -- references to the payload.
 SELECT used.job AS job, digest, role, used.client AS client, since, top.id AS root, latest.id AS latest_job,
@@ -83,7 +94,10 @@ SELECT used.job AS job, digest, role, used.client AS client, since, top.id AS ro
   latest.outcome <> 'SUCCEEDED' AS is_dead, ${is_released} AS released,
   own.outcome = 'SUCCEEDED' AND own.parent IS NOT NULL
     AND (role = 'PAYLOAD' OR (above.outcome = 'SUCCEEDED' AND above.batch IS NULL)) AS is_spent,
-  CASE WHEN ${is_released} IS NULL AND (role = 'RESULT' OR latest.outcome <> 'SUCCEEDED') THEN latest.finished_at END AS fresh_since,
+  CASE WHEN ${is_released} IS NULL AND latest.unprotected = 0 AND CASE WHEN role = 'RESULT'
+      THEN (SELECT 1 FROM ${schema}.downloads WHERE downloads.job = latest.id AND downloads.digest = used.digest) IS NULL
+      ELSE latest.outcome <> 'SUCCEEDED' END
+    THEN latest.finished_at END AS protects_from,
   coalesce(
     CASE WHEN own.outcome IS NULL THEN used.job WHEN above.outcome IS NULL THEN own.parent
       WHEN top.outcome IS NULL AND NOT ${parent_is_out_of_space} THEN coalesce(top.id, used.job) END,
@@ -106,8 +120,16 @@ LEFT JOIN ${schema}.jobs latest ON latest.id ${equals CASE WHEN top.series IS NU
 -- name: due_uses
 ${uses} WHERE review_at <= :now ORDER BY review_at LIMIT :limit
 
+-- name: expired_uses
+${uses} WHERE protected_since <= :protected_since ORDER BY protected_since LIMIT :limit
+
+-- name: insert_downloads
+INSERT INTO ${schema}.downloads (job, digest)
+SELECT latest_job, digest FROM (${uses} WHERE used.job = :job AND digest ${anyOf :digests}) facts
+WHERE role = 'RESULT' AND client = :client AND latest_job IS NOT NULL ON CONFLICT DO NOTHING
+
 -- name: set_state
-UPDATE ${schema}.file_uses SET state = :state, review_at = :review_at, depends_on = :depends_on
+UPDATE ${schema}.file_uses SET state = :state, review_at = :review_at, protected_since = :protected_since, depends_on = :depends_on
 WHERE job = :job AND digest = :digest AND role = :role
 
 -- name: highest_use
@@ -147,7 +169,7 @@ SELECT digest, client, state, since, size FROM ${schema}.client_files WHERE stat
 -- name: evictable_uses
 -- Recomputes whether each reference is needed, because a job may have started to need the file since its stored state
 -- was last reviewed.
-SELECT * FROM (SELECT *, CASE WHEN needed_by IS NOT NULL OR fresh_since > :fresh_after THEN 1 ELSE 0 END AS is_needed
+SELECT * FROM (SELECT *, CASE WHEN needed_by IS NOT NULL OR protects_from > :protected_since THEN 1 ELSE 0 END AS is_needed
   FROM (${uses}) facts) each_use
 WHERE digest = :digest AND client = :client AND is_needed = 0 LIMIT :limit
 

@@ -70,9 +70,9 @@ SELECT job FROM ${schema}.children WHERE parent = :parent AND place > :after AND
 
 -- name: uncounted_children
 WITH next AS MATERIALIZED (
-  SELECT id, parent, outcome, content_size, type, code_version, out_of_space FROM ${schema}.jobs
+  SELECT id, parent, outcome, content_size, type, code_version, out_of_space, unprotected FROM ${schema}.jobs
   WHERE parent = :parent AND counted IS NULL AND outcome IS NOT NULL LIMIT :limit)
-SELECT id, outcome, content_size, type, code_version, out_of_space,
+SELECT id, outcome, content_size, type, code_version, out_of_space, unprotected,
   (SELECT place FROM ${schema}.children WHERE parent = next.parent AND job = id) AS place
 FROM next ORDER BY place
 

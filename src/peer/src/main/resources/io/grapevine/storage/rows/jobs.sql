@@ -98,19 +98,22 @@ WHERE jobs.id ${equals given.id} AND jobs.owner = given.owner AND (given.starts 
 
 -- name: finish_job
 UPDATE ${schema}.jobs SET outcome = given.status, finished_at = given.finished_at, code_version = given.code_version,
-  payload_size = coalesce(payload_size, inline_size, content_size),
+  unprotected = given.unprotected, payload_size = coalesce(payload_size, inline_size, content_size),
   content_size = given.size + (SELECT coalesce(sum(length(piece)), 0) FROM ${schema}.job_logs WHERE job = jobs.id),
   result_type = given.result_type, result_digest = given.result_digest, result = given.result, result_whole_size = given.result_whole_size,
   status = given.status, worker = given.worker, version = given.version, history = given.history
 FROM ${rows
   finished_at bigint, size bigint, code_version text, result_type text, result_digest bytea, result bytea, result_whole_size bigint,
-  status text, worker text, version integer, history text, id bytea, owner text}
+  unprotected integer, status text, worker text, version integer, history text, id bytea, owner text}
 WHERE jobs.id ${equals given.id} AND jobs.owner = given.owner
 
 -- name: finish_retry
--- Runs after finish_job. Retention sees only the latest job of a series, so that job stands for all of them.
+-- Runs after finish_job. Retention sees only the latest job of a series, so that job stands for all of them. Cancelling
+-- a retry therefore does not end the protection of the jobs before it.
 UPDATE ${schema}.jobs
 SET content_size = content_size + coalesce((SELECT content_size FROM ${schema}.jobs dead WHERE dead.id = given.retry_of), 0),
+  unprotected = CASE WHEN outcome = 'CANCELLED' AND (SELECT unprotected FROM ${schema}.jobs dead WHERE dead.id = given.retry_of) = 0
+    THEN 0 ELSE unprotected END,
   kept_as = CASE WHEN outcome = 'CANCELLED' THEN (SELECT outcome FROM ${schema}.jobs member
     WHERE member.series = jobs.series AND coalesce(outcome, '') <> 'CANCELLED' ORDER BY finished_at + 0 DESC LIMIT 1) END
 FROM ${rows retry_of bytea, id bytea} WHERE jobs.id ${equals given.id} AND retried_by IS NULL
@@ -429,18 +432,41 @@ FROM ${schema}.jobs WHERE owner > '' AND outcome IS NULL GROUP BY 1, 2, 3
 SELECT type, count(*) AS job_count FROM ${schema}.jobs
 WHERE coalesce(outcome, status) IN ('FAILED', 'REFUSED', 'EXPIRED') AND parent IS NULL AND retried_by IS NULL GROUP BY type
 
--- name: count_recent_ends
--- The recursion is a loose index scan, which finds the distinct clients for each outcome, so that only recent jobs are
--- read.
+-- name: with_accounts
+-- Each combination of an outcome and a client. The recursion is a loose index scan, which reads one job of each.
 WITH RECURSIVE accounts AS (
   SELECT column1 AS ending, (SELECT client FROM ${schema}.jobs WHERE outcome = column1 ORDER BY client LIMIT 1) AS name
-  FROM (VALUES ('SUCCEEDED'), ('FAILED'), ('REFUSED'), ('EXPIRED')) outcomes
+  FROM (VALUES ('SUCCEEDED'), ('FAILED'), ('REFUSED'), ('EXPIRED'), ('CANCELLED')) outcomes
   UNION ALL SELECT ending, (SELECT client FROM ${schema}.jobs WHERE outcome = ending AND client > name ORDER BY client LIMIT 1)
   FROM accounts WHERE name IS NOT NULL)
+
+-- name: count_recent_ends
+${with_accounts}
 SELECT type, (finished_at - :start) / :period AS period_index, outcome = 'SUCCEEDED' AS succeeded, count(*) AS job_count
 FROM accounts CROSS JOIN ${schema}.jobs
-WHERE id ${in SELECT id FROM ${schema}.jobs WHERE outcome = ending AND client = name AND finished_at >= :start}
+WHERE ending <> 'CANCELLED'
+  AND id ${in SELECT id FROM ${schema}.jobs WHERE outcome = ending AND client = name AND unprotected IN (0, 1) AND finished_at >= :start}
 GROUP BY 1, 2, 3
+
+-- name: is_finished_series
+finished_at IS NOT NULL AND parent IS NULL AND coalesce(kept_as, '') <> 'RETRIED'
+
+-- name: is_protected
+(unprotected = 0 AND finished_at > :protected_since)
+
+-- name: has_spent_payload
+-- The condition of the partial index jobs_with_payload. Retention may drop such a payload even while its job is protected.
+outcome = 'SUCCEEDED' AND payload_size > 4096 AND parent IS NULL
+
+-- name: count_protected
+-- An index-only scan of the protected jobs of each account.
+${with_accounts}
+SELECT name AS client, (SELECT sum(:row_bytes + content_size - CASE WHEN ${has_spent_payload} THEN payload_size ELSE 0 END)
+  FROM ${schema}.jobs WHERE outcome = ending AND client = name AND ${is_protected} AND ${is_finished_series}) AS bytes
+FROM accounts WHERE name IS NOT NULL
+
+-- name: count_protected_payloads
+SELECT coalesce(sum(payload_size), 0) FROM ${schema}.jobs WHERE ${has_spent_payload} AND ${is_protected}
 
 -- name: end_of_keys
 -- Finds the end of the next chunk of keys. Indexes are counted in chunks, so that no statement holds its snapshot for
@@ -458,16 +484,17 @@ id NOT IN (SELECT job FROM ${schema}.callbacks WHERE next_attempt_at IS NOT NULL
 
 -- name: count_finished
 -- Aggregates the next chunk of finished jobs with an index-only scan. Only the latest job of each series is counted,
--- unless a callback is pending.
-SELECT outcome, client, coalesce(kept_as, outcome) AS counted_as, count(*) AS row_count, max(finished_at) AS latest,
+-- unless it is protected or a callback is pending.
+SELECT outcome, client, unprotected, coalesce(kept_as, outcome) AS counted_as, count(*) AS row_count, max(finished_at) AS latest,
   min(finished_at) FILTER (WHERE is_root) AS oldest,
   count(*) FILTER (WHERE is_root AND is_counted) AS job_count, sum(content_size) FILTER (WHERE is_root AND is_counted) AS bytes
 FROM (
-  SELECT outcome, client, kept_as, finished_at, content_size, content_size <= :max_small_size OR finished_at < :spared_since AS is_counted,
+  SELECT outcome, client, unprotected, kept_as, finished_at, content_size, NOT ${is_protected} AS is_counted,
     parent IS NULL AND coalesce(kept_as, '') <> 'RETRIED' AND ${has_no_pending_callback} AS is_root
-  FROM ${schema}.jobs WHERE outcome IS NOT NULL AND (outcome, client, finished_at) > (:last_outcome, :last_client, :last_finished_at)
-  ORDER BY outcome, client, finished_at LIMIT :limit) portion
-GROUP BY outcome, client, kept_as ORDER BY outcome, client, latest
+  FROM ${schema}.jobs WHERE outcome IS NOT NULL
+    AND (outcome, client, unprotected, finished_at) > (:last_outcome, :last_client, :last_unprotected, :last_finished_at)
+  ORDER BY outcome, client, unprotected, finished_at LIMIT :limit) portion
+GROUP BY outcome, client, unprotected, kept_as ORDER BY outcome, client, unprotected, latest
 
 -- name: highest_id
 SELECT id FROM ${schema}.jobs ORDER BY id DESC LIMIT 1
@@ -476,9 +503,6 @@ SELECT id FROM ${schema}.jobs ORDER BY id DESC LIMIT 1
 
 -- name: is_no_source
 (SELECT 1 FROM ${schema}.jobs successor WHERE successor.payload_from = jobs.id AND successor.outcome IS NULL LIMIT 1) IS NULL
-
--- name: is_finished_series
-finished_at IS NOT NULL AND parent IS NULL AND coalesce(kept_as, '') <> 'RETRIED'
 
 -- name: deletable_jobs
 SELECT id FROM ${schema}.jobs WHERE id ${anyOf :ids} AND ${is_finished_series} AND ${is_no_source}
@@ -495,33 +519,27 @@ SELECT job AS latest_job, job AS id FROM latest
 UNION ALL SELECT job, id FROM latest CROSS JOIN ${schema}.jobs WHERE series ${equals latest.first_job} AND kept_as = 'RETRIED'
 
 -- name: is_old
--- Large jobs that have just finished and jobs with a pending callback are neither deleted nor counted.
-client = :client AND finished_at >= :oldest AND finished_at < :before AND awaited IS NULL AND parent IS NULL
-  AND (content_size <= :max_small_size OR finished_at < :spared_since) AND ${has_no_pending_callback}
+-- Jobs with a pending callback are neither deleted nor counted.
+client = :client AND unprotected = :unprotected AND finished_at >= :oldest AND finished_at < :before AND awaited IS NULL
+  AND parent IS NULL AND ${has_no_pending_callback}
 
 -- name: oldest_finished
 SELECT * FROM (
-  SELECT id, content_size, finished_at FROM ${schema}.jobs
+  SELECT id, content_size, finished_at, unprotected FROM ${schema}.jobs
   WHERE outcome IS NOT NULL AND outcome = :outcome AND kept_as IS NULL AND ${is_old} ORDER BY finished_at LIMIT :limit) by_outcome
 UNION ALL SELECT * FROM (
-  SELECT id, content_size, finished_at FROM ${schema}.jobs
+  SELECT id, content_size, finished_at, unprotected FROM ${schema}.jobs
   WHERE kept_as <> 'RETRIED' AND kept_as = :outcome AND ${is_old} ORDER BY finished_at LIMIT :limit) cancelled_retries
 ORDER BY finished_at LIMIT :limit
 
 -- name: oldest_released
-SELECT id, content_size, finished_at FROM ${schema}.jobs
+SELECT id, content_size, finished_at, unprotected FROM ${schema}.jobs
 WHERE released = 1 AND outcome = 'SUCCEEDED' AND awaited IS NULL AND ${has_no_pending_callback} AND ${is_no_source}
 ORDER BY finished_at LIMIT :limit
 
--- name: spared_bytes
-SELECT coalesce(sum(content_size), 0) FROM ${schema}.jobs WHERE outcome IN ('SUCCEEDED', 'FAILED', 'REFUSED', 'CANCELLED', 'EXPIRED')
-  AND client = :client AND finished_at >= :spared_since AND content_size > :max_small_size AND ${is_finished_series}
-
 -- name: next_payloads
--- Selects the oldest successful jobs that still have a large payload. The condition matches the partial index
--- jobs_with_payload.
-SELECT id, client, payload_size FROM ${schema}.jobs WHERE outcome = 'SUCCEEDED' AND payload_size > 4096 AND parent IS NULL
-  AND (content_size <= :max_small_size OR finished_at < :spared_since) ORDER BY finished_at LIMIT :limit ${skipLocked}
+SELECT id, client, payload_size, ${is_protected} AS is_protected FROM ${schema}.jobs WHERE ${has_spent_payload}
+ORDER BY finished_at LIMIT :limit ${skipLocked}
 
 -- name: drop_payloads
 UPDATE ${schema}.submissions SET payload_type = NULL, payload_whole_size = NULL, payload = :payload WHERE job ${anyOf :jobs}

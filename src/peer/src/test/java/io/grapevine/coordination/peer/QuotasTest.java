@@ -80,6 +80,7 @@ class QuotasTest {
             queue,
             new StubJobFiles() {},
             () -> disk,
+            _ -> Optional.empty(),
             InstantSource.system())
         .refusal(List.of(JOB));
   }
@@ -98,6 +99,7 @@ class QuotasTest {
             queue,
             new StubJobFiles() {},
             () -> DiskSpace.UNKNOWN,
+            _ -> Optional.empty(),
             InstantSource.system())
         .refusal(List.of(jobs));
   }

@@ -11,8 +11,10 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BinaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +40,7 @@ final class FileModel {
 
     @Nullable Instant endedAt;
     boolean hasSucceeded;
+    final Set<Digest> downloads = new HashSet<>();
     boolean isReleased;
     boolean hasLostFile;
 
@@ -107,6 +110,16 @@ final class FileModel {
     return series;
   }
 
+  /** A download counts only if the owner reads a result. */
+  void download(Use use, String client) {
+    if (client.equals(use.job.spec.client())
+        && blobs(use.job, Role.RESULT).stream()
+            .map(Blob::digest)
+            .anyMatch(use.blob.digest()::equals)) {
+      use.job.root.latest().downloads.add(use.blob.digest());
+    }
+  }
+
   /** Drops the uploads and the files of children that have served their purpose. */
   void dropSpent() {
     uploads.values().removeIf(it -> !isRecent(it));
@@ -127,8 +140,11 @@ final class FileModel {
       return FileState.SPENT_PAYLOAD;
     } else if (latest.isReleased) {
       return FileState.RELEASED;
-    } else if (isRecent(latest.endedAt) && (use.role == Role.RESULT || !latest.hasSucceeded)) {
-      return FileState.FRESH;
+    } else if (isRecent(latest.endedAt)
+        && (use.role == Role.RESULT
+            ? !latest.downloads.contains(use.blob.digest())
+            : !latest.hasSucceeded)) {
+      return FileState.PROTECTED;
     }
     return isOwnPayload ? FileState.DEAD_PAYLOAD : FileState.RESULT;
   }

@@ -85,7 +85,7 @@ class FileRetentionModelTest {
   private static final int PLENTY = 100;
 
   private static final JobStoreConfig CONFIG =
-      new JobStoreConfig(WEEK, WEEK, 1_000, 2 * SIZE, null, WEEK, false);
+      new JobStoreConfig(WEEK, WEEK, Duration.ofHours(1), 1_000, 2 * SIZE, null, WEEK, false);
 
   @Test
   void storeKeepsWhatMustStayCountsLikeTheModelAndEndsAllWork(@TempDir Path directory) {
@@ -138,14 +138,14 @@ class FileRetentionModelTest {
       storageOf(store).maintenance.fileRetention().close();
       storageOf(store).queue.claims().start(new RecordingOwner());
       files = storageOf(store).tables.files();
-      retention = new FileRetention(database, files, CONFIG, this::readClock);
+      retention = JobStores.fileRetention(storageOf(store).tables, CONFIG, this::readClock);
       ReflectionTestUtils.setField(folder.quota(), "disk", (Supplier<DiskSpace>) this::measureDisk);
       folder.quota().reclaimBy(this);
     }
 
     void takeStep() {
       now = now.plusSeconds(1);
-      switch (random.nextInt(20)) {
+      switch (random.nextInt(22)) {
         case 0 -> send(true);
         case 1, 2, 3, 4 -> send(false);
         case 5 -> retryAny();
@@ -157,6 +157,7 @@ class FileRetentionModelTest {
           capacity = any(List.of(8, 8, 12, PLENTY, PLENTY));
           pass(true);
         }
+        case 11, 12 -> downloadAny();
         default -> anyRunnableJob().ifPresent(this::work);
       }
       Sweeps.unpinJobs(folder);
@@ -171,7 +172,7 @@ class FileRetentionModelTest {
         capacity =
             4
                 + model.files().entrySet().stream()
-                    .filter(it -> FileState.IN_QUOTA.contains(it.getValue()))
+                    .filter(it -> !FileState.EVICTABLE.contains(it.getValue()))
                     .map(it -> it.getKey().digest())
                     .distinct()
                     .count();
@@ -259,8 +260,19 @@ class FileRetentionModelTest {
     }
 
     private void release(Node job) {
-      store.release(job.spec.id());
+      store.release(List.of(job.spec.id()));
       job.isReleased = true;
+    }
+
+    private void downloadAny() {
+      if (!model.uses.isEmpty()) {
+        Use use = any(model.uses);
+        String client = any(CLIENTS);
+        // A pass drops the spent uses first, since the store may or may not still have them.
+        pass(false);
+        files.recordDownload(use.job().spec.id(), client, List.of(use.blob().digest())).join();
+        model.download(use, client);
+      }
     }
 
     private void delete(Node job) {
@@ -376,7 +388,7 @@ class FileRetentionModelTest {
       assertThat(evicted() - evictedBefore)
           .as("counted losses")
           .isEqualTo(reviewed.size() - left.size());
-      Map<String, Long> quotas = accounts(reviewed).byClient(FileState.IN_QUOTA);
+      Map<String, Long> quotas = accounts(reviewed).byClient(Set.of(FileState.NEEDED));
       for (String client : CLIENTS) {
         assertThat(files.neededBytes(client))
             .as("the quota of %s", client)

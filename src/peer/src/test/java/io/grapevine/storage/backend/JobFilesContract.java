@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.queue.Overuse;
 import io.grapevine.coordination.store.CallbackStore;
 import io.grapevine.coordination.store.Retries;
 import io.grapevine.coordination.tree.Child;
@@ -37,6 +38,7 @@ import io.grapevine.network.TestPeer;
 import io.grapevine.storage.JobStoreConfig;
 import io.grapevine.storage.jobs.SqlJobStore;
 import io.grapevine.storage.maintenance.FileRetention;
+import io.grapevine.storage.maintenance.ResultsQuota;
 import io.grapevine.storage.maintenance.Retention;
 import io.grapevine.storage.parents.ParentStep;
 import io.grapevine.storage.rows.JobTables;
@@ -70,11 +72,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -91,6 +95,7 @@ abstract class JobFilesContract {
   static final int PLENTY = 1_000;
 
   private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration PROTECTION = Duration.ofHours(1);
   private static final Duration WITHIN_THE_HOUR = Duration.ofMinutes(55);
   static final Duration AFTER_THE_HOUR = Duration.ofMinutes(61);
   static final WorkType TYPE = new WorkType("convert");
@@ -203,14 +208,13 @@ abstract class JobFilesContract {
   @Test
   void releasedResultCountsTowardsTheLimitOfUsedPayloads() {
     run("ada", "a", file("A"));
-    store.release(run("ada", "b", file("B")));
+    store.release(List.of(run("ada", "b", file("B"))));
     Duration day = Duration.ofDays(1);
-    var limits = new JobStoreConfig(day, day, 1_000, 0, (long) PLENTY * SIZE, PATIENCE, true);
+    var limits =
+        new JobStoreConfig(day, day, PROTECTION, 1_000, 0, (long) PLENTY * SIZE, PATIENCE, true);
 
     Sweeps.unpinJobs(database.folder());
-    var _ =
-        new FileRetention(database, storageOf(store).tables.files(), limits, after(AFTER_THE_HOUR))
-            .apply();
+    var _ = JobStores.fileRetention(storageOf(store).tables, limits, after(AFTER_THE_HOUR)).apply();
 
     assertThat(stored()).containsExactly("A");
   }
@@ -275,16 +279,130 @@ abstract class JobFilesContract {
   }
 
   @Test
-  void resultCountsInTheQuotaForAnHourAndItsJobOutlivesIt() {
+  void changedProtectionAppliesToTheFilesThatAreAlreadyStored() {
+    run("ada", "a", file("A"));
+    assertThat(retain(PLENTY, AFTER_THE_HOUR)).contains("A");
+
+    assertThat(retain(JobStores.protecting(Duration.ofHours(3), config(0)), AFTER_THE_HOUR))
+        .containsExactly("A");
+    assertThat(retain(JobStores.protecting(Duration.ofMinutes(1), config(0)), WITHIN_THE_HOUR))
+        .isEmpty();
+  }
+
+  @Test
+  void resultLosesItsProtectionOnlyWhenItsOwnerDownloadsItFromItsJob() {
+    JobId first = run("ada", "a", file("A"));
+    JobId second = run("ada", "b", file("A"));
+    JobId other = run("ada", "c", file("C"));
+    assertThat(retain(0, WITHIN_THE_HOUR)).containsExactly("A", "C");
+
+    download(other, "admin", "C");
+    download(first, "ada", "A");
+    assertThat(retain(0, WITHIN_THE_HOUR)).containsExactly("A", "C");
+
+    download(second, "ada", "A");
+    assertThat(retain(0, WITHIN_THE_HOUR)).containsExactly("C");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void fileOfABatchLosesItsProtectionWhenItIsDownloadedFromTheBatchOrFromItsItem(
+      boolean isFromItem) {
+    answer("", file("A"));
+    JobId batch =
+        submit("ada", Content.of(ListTypes.ITEMS, "1\n".getBytes(UTF_8)), JobOptions.builder());
+    assertResult(batch, "A");
+    assertThat(retain(0, WITHIN_THE_HOUR)).containsExactly("A");
+
+    download(isFromItem ? peer.ended(batch, 0).getFirst().job() : batch, "ada", "A");
+
+    assertThat(retain(0, WITHIN_THE_HOUR)).isEmpty();
+  }
+
+  private void download(JobId job, String client, String name) {
+    store.files().recordDownload(job, client, List.of(blob(name).digest())).join();
+  }
+
+  @Test
+  void protectedFilesDisplaceOlderResultsAndThenStopTheirClient() {
+    download(run("bob", "b", file("B")), "bob", "B");
+    run("ada", "a", file("A"));
+    JobId last = run("ada", "c", file("C"));
+    var quota = new ResultsQuota(storageOf(store).tables, config(2), InstantSource.system());
+    var retention =
+        new FileRetention(
+            database, storageOf(store).tables.files(), quota, config(2), InstantSource.system());
+    Sweeps.unpinJobs(database.folder());
+
+    var _ = retention.apply();
+    assertThat(stored()).contains("A", "C").doesNotContain("B");
+    assertThat(quota.overuseOf("ada")).contains(new Overuse(2 * SIZE, 2 * SIZE, PROTECTION));
+    assertThat(quota.overuseOf("bob")).isEmpty();
+
+    download(last, "ada", "C");
+    var _ = retention.apply();
+    assertThat(quota.overuseOf("ada")).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "null, null, false",
+    "null, 1, true",
+    "null, , false",
+    "1, , true",
+    "failure, , true"
+  })
+  void batchIsProtectedIfAnItemLeavesSomethingToFetch(
+      String first, @Nullable String second, boolean isProtected) {
+    answer("", first.equals("failure") ? FAILURE : Content.of(Content.JSON, first.getBytes(UTF_8)));
+    JobId batch =
+        submit("ada", Content.of(ListTypes.ITEMS, "1\n2\n".getBytes(UTF_8)), JobOptions.builder());
+    await(() -> peer.counts(batch).succeeded() + peer.counts(batch).failed() == 1);
+    if (second == null) {
+      peer.coordination.cancelAll(List.of(store.find(batch).orElseThrow().spec()), "enough");
+    } else {
+      answer("", Content.of(Content.JSON, second.getBytes(UTF_8)));
+    }
+    ended(batch);
+
+    assertThat(deleteUnprotected().contains(batch)).isEqualTo(!isProtected);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"null", "1"})
+  void treeIsProtectedIfItsLastStepHasAResult(String result) {
+    answer("a", file("A"));
+    answer("A logo", Content.of(Content.JSON, result.getBytes(UTF_8)));
+    JobId tree = run("ada", "video", children(child("a"), lastStep("logo")));
+
+    assertThat(deleteUnprotected().contains(tree)).isEqualTo(result.equals("null"));
+  }
+
+  private List<JobId> deleteUnprotected() {
+    List<JobId> deleted = new ArrayList<>();
+    JobStoreConfig none =
+        JobStores.protecting(PROTECTION, JobStores.config(Duration.ofDays(1), 0, 0, PATIENCE));
+    new Retention(
+            database,
+            storageOf(store).tables,
+            storageOf(store).maintenance.counts(),
+            none,
+            after(WITHIN_THE_HOUR),
+            deleted::add)
+        .apply();
+    return deleted;
+  }
+
+  @Test
+  void resultIsProtectedOutsideTheQuotaForWaitingJobsAndItsJobOutlivesIt() {
     JobId job = run("ada", "a", file("A"));
     assertThat(retain(0, WITHIN_THE_HOUR)).containsExactly("A");
-    assertThat(store.files().neededBytes("ada")).isEqualTo(SIZE);
+    assertThat(store.files().neededBytes("ada")).isZero();
     assertThat(store.files().isAnyGone(job, file("A"))).isFalse();
 
     assertThat(retain(0, AFTER_THE_HOUR)).isEmpty();
 
     storageOf(store).cache.clear();
-    assertThat(store.files().neededBytes("ada")).isZero();
     assertThat(ended(job).status()).isEqualTo(JobStatus.SUCCEEDED);
     assertThat(store.files().isAnyGone(job, store.result(job).orElseThrow())).isTrue();
   }
@@ -455,7 +573,7 @@ abstract class JobFilesContract {
     ended(retry);
     List<String> all = retain();
 
-    store.release(isLatest ? retry : tree);
+    store.release(List.of(isLatest ? retry : tree));
 
     assertThat(retain(0, WITHIN_THE_HOUR)).isEqualTo(isLatest ? List.of() : all);
   }
@@ -621,14 +739,18 @@ abstract class JobFilesContract {
 
   /** Makes a pass of retention at a later time, and returns the names of the files that remain. */
   List<String> retain(int maxFiles, Duration later) {
+    return retain(config(maxFiles), later);
+  }
+
+  private List<String> retain(JobStoreConfig limits, Duration later) {
     Sweeps.unpinJobs(database.folder());
-    new FileRetention(database, storageOf(store).tables.files(), config(maxFiles), after(later))
-        .apply();
+    JobStores.fileRetention(storageOf(store).tables, limits, after(later)).apply();
     return stored();
   }
 
   private static JobStoreConfig config(long maxFiles) {
-    return JobStores.config(Duration.ofDays(1), 1_000, maxFiles * SIZE, PATIENCE);
+    return JobStores.protecting(
+        PROTECTION, JobStores.config(Duration.ofDays(1), 1_000, maxFiles * SIZE, PATIENCE));
   }
 
   private static InstantSource after(Duration time) {

@@ -6,6 +6,9 @@ import io.grapevine.ledger.Payee;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.JobStoreConfig;
 import io.grapevine.storage.jobs.SqlJobStore;
+import io.grapevine.storage.maintenance.FileRetention;
+import io.grapevine.storage.maintenance.ResultsQuota;
+import io.grapevine.storage.rows.JobTables;
 import io.grapevine.storage.sql.Database;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -40,10 +43,31 @@ public final class JobStores {
   }
 
   /**
-   * The limits for a database that may be shared, and that keeps all finished jobs equally long.
+   * The limits for a database that may be shared, and that keeps all finished jobs equally long and
+   * protects none.
    */
   public static JobStoreConfig config(
       Duration keptFor, long maxKept, long maxKeptBytes, Duration lease) {
-    return new JobStoreConfig(keptFor, keptFor, maxKept, maxKeptBytes, maxKeptBytes, lease, true);
+    return new JobStoreConfig(
+        keptFor, keptFor, Duration.ZERO, maxKept, maxKeptBytes, maxKeptBytes, lease, true);
+  }
+
+  /** Returns the same limits with a protection of finished jobs. */
+  public static JobStoreConfig protecting(Duration keptAtLeast, JobStoreConfig it) {
+    return new JobStoreConfig(
+        it.keptFor(),
+        it.deadKeptFor(),
+        keptAtLeast,
+        it.maxKept(),
+        it.maxKeptBytes(),
+        it.maxResultsBytes(),
+        it.lease(),
+        it.mayBeShared());
+  }
+
+  /** Creates a retention of files that has its own limits and clock, and counts no rows. */
+  static FileRetention fileRetention(JobTables tables, JobStoreConfig config, InstantSource clock) {
+    return new FileRetention(
+        tables.database(), tables.files(), new ResultsQuota(tables, config, clock), config, clock);
   }
 }

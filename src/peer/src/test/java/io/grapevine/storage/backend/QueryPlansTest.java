@@ -131,7 +131,12 @@ class QueryPlansTest {
       assertThat(plan(database, tables.sql("count_recent_ends").text()))
           .contains(
               "SEARCH jobs USING COVERING INDEX jobs_finished (outcome=? AND client=? AND"
-                  + " finished_at>?)");
+                  + " unprotected=? AND finished_at>?)");
+      // This one reads only the protected jobs of each client.
+      assertThat(plan(database, tables.sql("count_protected").text()))
+          .contains(
+              "SEARCH jobs USING COVERING INDEX jobs_finished (outcome=? AND client=? AND"
+                  + " unprotected=? AND finished_at>?)");
       // This one continues where the previous portion has ended, and sorts only its sums.
       statements.remove(tables.sql("count_finished").text());
       assertThat(plan(database, tables.sql("count_finished").text()))
@@ -140,7 +145,7 @@ class QueryPlansTest {
           .endsWith("USE TEMP B-TREE FOR ORDER BY")
           .contains(
               "SEARCH jobs USING COVERING INDEX jobs_finished"
-                  + " ((outcome,client,finished_at)>(?,?,?))");
+                  + " ((outcome,client,unprotected,finished_at)>(?,?,?,?))");
       // This one reads the last entry of an index.
       statements.remove(tables.sql("highest_id").text());
       assertThat(plan(database, tables.sql("highest_id").text())).noneMatch(SORT.asPredicate());
@@ -152,11 +157,14 @@ class QueryPlansTest {
       assertThat(plan(database, tables.sql("oldest_finished").text()))
           .noneMatch(SCAN.asPredicate())
           .anyMatch(
-              step -> step.contains("jobs_finished (outcome=? AND client=? AND finished_at>?"))
+              step ->
+                  step.contains(
+                      "jobs_finished (outcome=? AND client=? AND unprotected=? AND finished_at>?"))
           .anyMatch(
               step ->
                   step.contains(
-                      "jobs_cancelled_retries (kept_as=? AND client=? AND finished_at>?"));
+                      "jobs_cancelled_retries (kept_as=? AND client=? AND unprotected=? AND"
+                          + " finished_at>?"));
       // This one sorts only the jobs of one series.
       statements.remove(tables.sql("finish_retry").text());
       assertThat(plan(database, tables.sql("finish_retry").text()))
@@ -287,7 +295,7 @@ class QueryPlansTest {
       Retention retention =
           new Retention(
               database, tables, new QueueCounts(tables, database), config, clock, _ -> {});
-      FileRetention files = new FileRetention(database, tables.files(), config, clock);
+      FileRetention files = JobStores.fileRetention(tables, config, clock);
       retention.apply();
       statements.clear();
 
@@ -341,7 +349,7 @@ class QueryPlansTest {
           .filter(
               name ->
                   !name.matches(
-                      "version|readable|has_no_pending_callback|is_no_source|is_finished_series|is_old|series_of|with_same_list|is_mine|uncounted_parents|select_ended|uses|histories|in_an_hour|usable|lock_present|unused|order_columns|is_released|parent_is_out_of_space"))
+                      "version|readable|has_no_pending_callback|is_no_source|is_finished_series|is_old|with_accounts|is_protected|has_spent_payload|series_of|with_same_list|is_mine|uncounted_parents|select_ended|uses|histories|in_an_hour|usable|lock_present|unused|order_columns|is_released|parent_is_out_of_space"))
           .toList();
     }
   }
@@ -367,7 +375,6 @@ class QueryPlansTest {
             deleted::add);
     retention.apply();
     assertThat(deleted).hasSize(1);
-    assertThat(retention.protectedBytesOf("ada")).isZero();
   }
 
   private static void runOwners(Database database) {

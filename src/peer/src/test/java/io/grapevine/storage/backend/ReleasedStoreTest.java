@@ -497,7 +497,7 @@ class ReleasedStoreTest {
       storeParent(store, 20, "eve", childrenWithFiles());
       runChild(store, owner, 21, ReleasedStoreTest::concatenate);
       var _ = storageOf(store).maintenance.fileRetention().apply();
-      store.release(JobSamples.job(1));
+      store.release(List.of(JobSamples.job(1)));
       storageOf(store).queues().setReward(JobSamples.ECHO, 7);
       store.admit(StoredJobs.submitted(5), null, award(5)).join();
       store.appendAll(StoredJobs.rewarded(5, RESULT, 7), RESULT).join();

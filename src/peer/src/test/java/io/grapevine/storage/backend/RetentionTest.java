@@ -5,6 +5,7 @@ import static io.grapevine.storage.backend.StoredJobs.refused;
 import static io.grapevine.storage.backend.StoredJobs.submitted;
 import static io.grapevine.testing.JobSamples.START;
 import static io.grapevine.testing.JobSamples.job;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -28,7 +29,9 @@ import io.grapevine.job.data.Digest;
 import io.grapevine.ledger.Payee;
 import io.grapevine.storage.JobStoreConfig;
 import io.grapevine.storage.jobs.SqlJobStore;
+import io.grapevine.storage.maintenance.FileRetention;
 import io.grapevine.storage.maintenance.QueueCounts;
+import io.grapevine.storage.maintenance.ResultsQuota;
 import io.grapevine.storage.maintenance.Retention;
 import io.grapevine.storage.rows.JobDeletions;
 import io.grapevine.storage.rows.JobTables;
@@ -48,6 +51,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What holds on both databases: {@link SqliteRetentionTest} and {@link PostgresRetentionTest}. */
@@ -59,6 +63,9 @@ abstract class RetentionTest {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final JobStoreConfig KEEP_NONE =
       JobStores.config(Duration.ZERO, 20, 1 << 20, LEASE);
+
+  private static final JobStoreConfig PROTECTED_ONLY =
+      JobStores.protecting(DAY, JobStores.config(LONG, 0, 0, LEASE));
 
   Database database;
   SqlJobStore store;
@@ -160,6 +167,128 @@ abstract class RetentionTest {
   }
 
   @Test
+  void protectedJobsAreNeitherEvictedNorCountedUntilTheirProtectionEnds() {
+    for (int number = 1; number <= 5; number++) {
+      submit(number, "ada");
+      succeed(number);
+    }
+    finish(6, 3);
+    store.release(List.of(job(4), job(5)));
+    JobStoreConfig twoJobs = JobStores.protecting(DAY, JobStores.config(LONG, 2, 1 << 20, LEASE));
+
+    assertThat(apply(twoJobs, after(DAY))).isEmpty();
+    assertThat(apply(JobStores.protecting(DAY, JobStores.config(LONG, 0, 0, LEASE)), after(DAY)))
+        .containsExactly(job(4), job(5));
+    assertThat(store.queue().resultsDeletedEarly()).as("counts no released job").isZero();
+
+    assertThat(apply(twoJobs, after(DAY.plusSeconds(60)))).containsExactly(job(1), job(6));
+    assertThat(store.queue().resultsDeletedEarly()).isOne();
+    assertThat(store.queue().deadJobsDeletedEarly()).isOne();
+  }
+
+  @Test
+  void shorterKeptForWinsOverTheProtection() {
+    submit(1, "ada");
+    succeed(1);
+    finish(2, 1);
+    var config =
+        new JobStoreConfig(
+            Duration.ofHours(1), Duration.ofHours(3), DAY, 20, 1 << 20, null, LEASE, true);
+
+    assertThat(apply(config, after(Duration.ofHours(2)))).containsExactly(job(1));
+    assertThat(apply(config, after(Duration.ofHours(4)))).containsExactly(job(2));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          application/json | null              | false
+          application/json | ' [ null,null ] ' | false
+          application/json | []                | false
+          text/plain       | ''                | false
+          text/plain       | null              | true
+          application/json | [null,0]          | true
+          application/json | null 1            | true
+          application/json | [null             | true
+          application/json | false             | true
+          application/json | {}                | true
+          application/json | ""                | true
+          """)
+  void successIsProtectedUnlessItsResultIsNullEmptyOrAListOfNulls(
+      String type, String text, boolean isProtected) {
+    submit(1, "ada");
+    succeed(1, Content.of(type, text.getBytes(UTF_8)));
+
+    assertThat(apply(PROTECTED_ONLY, after(DAY)).isEmpty()).isEqualTo(isProtected);
+  }
+
+  @Test
+  void cancelledJobIsProtectedOnlyAsTheRetryOfAProtectedJob() {
+    submit(1, "ada");
+    cancel(1);
+    finish(2, 1);
+    retry(2, 3);
+    cancel(3);
+    retry(3, 4);
+    cancel(4);
+
+    assertThat(apply(PROTECTED_ONLY, after(DAY))).containsExactly(job(1));
+  }
+
+  @Test
+  void protectedRowsStopTheClientThatStoresMostUntilItReleasesThem() {
+    for (int number = 1; number <= 4; number++) {
+      submit(number, number == 1 ? "bob" : "ada");
+      succeed(number);
+    }
+    JobStoreConfig config =
+        JobStores.protecting(DAY, JobStores.config(LONG, 20, 4L * JobTables.ROW_BYTES, LEASE));
+    var now = new AtomicReference<>(START.plusSeconds(60));
+    var quota = new ResultsQuota(tables(), config, now::get);
+    var _ = new FileRetention(database, tables().files(), quota, config, now::get).apply();
+
+    var _ = quota.apply();
+    assertThat(quota.overuseOf("ada")).isPresent();
+    assertThat(quota.overuseOf("bob")).isEmpty();
+
+    store.release(List.of(job(2)));
+    var _ = quota.apply();
+    assertThat(quota.overuseOf("ada")).isEmpty();
+  }
+
+  @Test
+  void payloadOfAProtectedSuccessIsDroppedButItsResultStays() {
+    JobSpec spec = submitted(1).spec().withPayload(Content.of("text/plain", new byte[10_000]));
+    store.admit(new JobEvent.Submitted(spec.id(), START, spec, StoredJobs.SELF), null, null).join();
+    succeed(1);
+
+    assertThat(apply(PROTECTED_ONLY, after(DAY))).isEmpty();
+
+    assertThat(store.payload(job(1))).isEmpty();
+    assertThat(store.result(job(1))).contains(JobSamples.content("done"));
+  }
+
+  @Test
+  void jobsThatLoseTheirProtectionAreEvictedFromALargeIdleStore() {
+    finish(1, 1);
+    addKeys();
+    var now = new AtomicReference<>(START.plusSeconds(2));
+    JobStoreConfig config =
+        JobStores.protecting(Duration.ofMinutes(1), JobStores.config(LONG, 0, 1 << 20, LEASE));
+    var retention =
+        new Retention(database, tables(), (QueueCounts) store.queue(), config, now::get, _ -> {});
+    retention.apply();
+    assertThat(count("jobs")).isOne();
+
+    now.set(START.plus(Duration.ofMinutes(2)));
+    retention.apply();
+
+    assertThat(count("jobs")).isZero();
+  }
+
+  @Test
   void rewardsSurviveRetention() {
     Content result = JobSamples.content("done");
     store.admit(submitted(1), null, null).join();
@@ -234,7 +363,7 @@ abstract class RetentionTest {
       succeed(i);
     }
     JobStoreConfig config =
-        new JobStoreConfig(DAY, DAY.multipliedBy(30), 2, 1 << 20, null, LEASE, true);
+        new JobStoreConfig(DAY, DAY.multipliedBy(30), Duration.ZERO, 2, 1 << 20, null, LEASE, true);
 
     assertThat(apply(config)).containsExactly(job(3), job(4), job(5));
     assertThat(apply(config, after(DAY.multipliedBy(29)))).containsExactly(job(6), job(7));
@@ -279,7 +408,8 @@ abstract class RetentionTest {
     retry(6, 7);
     cancel(7);
     JobStoreConfig config =
-        new JobStoreConfig(DAY, DAY.multipliedBy(30), 20, 1 << 20, null, LEASE, true);
+        new JobStoreConfig(
+            DAY, DAY.multipliedBy(30), Duration.ZERO, 20, 1 << 20, null, LEASE, true);
 
     assertThat(apply(config, after(DAY.multipliedBy(29))))
         .containsExactlyInAnyOrder(job(1), job(3));
@@ -412,7 +542,10 @@ abstract class RetentionTest {
   }
 
   void succeed(int number) {
-    Content result = JobSamples.content("done");
+    succeed(number, JobSamples.content("done"));
+  }
+
+  private void succeed(int number, Content result) {
     for (JobEvent event : StoredJobs.success(number, result)) {
       store.append(event, event instanceof JobEvent.Concluded ? result : null).join();
     }

@@ -164,8 +164,9 @@ class SqliteJobFilesTest extends JobFilesContract {
 
   private FileRetention withDefaultLimit(InstantSource clock) {
     Duration week = Duration.ofDays(7);
-    var config = new JobStoreConfig(week, week, 1_000, 1 << 30, null, week, true);
-    return new FileRetention(database, storageOf(store).tables.files(), config, clock);
+    var config =
+        new JobStoreConfig(week, week, Duration.ofHours(1), 1_000, 1 << 30, null, week, true);
+    return JobStores.fileRetention(storageOf(store).tables, config, clock);
   }
 
   private void leaveMebibytesFree(long mebibytes) {

@@ -8,6 +8,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.storage.JobStoreConfig;
 import io.grapevine.storage.sql.TestSql;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -55,7 +56,7 @@ class SqliteRetentionTest extends RetentionTest {
       succeed(number);
     }
     JobId released = StoredJobs.submitted(2).job();
-    store.release(released);
+    store.release(List.of(released));
     assertThat(apply(plenty)).isEmpty();
 
     DiskSpace nearlyFull = new DiskSpace(200 << 20, 1 << 30);

@@ -162,7 +162,7 @@ class ParentStateTest {
     private void count(ParentState state) {
       for (Child child : children) {
         if (child.status != RUNNING && !child.isCounted) {
-          var _ = state.ended(child.id, child.status, 1);
+          var _ = state.ended(child.id, child.status, 1, false);
           writes.add(() -> child.isCounted = true);
         }
       }

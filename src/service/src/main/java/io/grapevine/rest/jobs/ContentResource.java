@@ -1,5 +1,6 @@
 package io.grapevine.rest.jobs;
 
+import io.grapevine.files.EndOfStream;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.rest.ClientMemory;
 import java.io.FilterInputStream;
@@ -20,8 +21,13 @@ import org.springframework.http.ResponseEntity;
 final class ContentResource extends AbstractResource {
   private final Bytes bytes;
   private final String account;
+  private final Runnable whenSent;
 
-  ContentResource(Bytes bytes, String account) {
+  /**
+   * @param whenSent runs when the whole content has been written to the response
+   */
+  ContentResource(Bytes bytes, String account, Runnable whenSent) {
+    this.whenSent = whenSent;
     this.account = account;
     this.bytes = bytes;
   }
@@ -61,7 +67,7 @@ final class ContentResource extends AbstractResource {
   @Override
   public InputStream getInputStream() {
     var memory = ClientMemory.OF_PROCESS.await(account, Math.min(bytes.size(), Bytes.MAX_PIECE));
-    return new FilterInputStream(bytes.stream()) {
+    return new FilterInputStream(new EndOfStream(bytes.stream(), whenSent)) {
       @Override
       public void close() {
         memory.close();

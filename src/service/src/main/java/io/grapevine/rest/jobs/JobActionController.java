@@ -9,6 +9,7 @@ import io.grapevine.coordination.store.JobPage;
 import io.grapevine.coordination.store.JobQuery;
 import io.grapevine.coordination.store.JobQuery.Scope;
 import io.grapevine.coordination.store.JobReader;
+import io.grapevine.coordination.store.Releases;
 import io.grapevine.coordination.store.Retries;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
@@ -92,9 +93,9 @@ final class JobActionController {
   private final JobViews views;
 
   /**
-   * The response to a bulk retry, cancellation or deletion.
+   * The response to a bulk retry, cancellation, release or deletion.
    *
-   * @param items the retries, or the cancelled or deleted jobs, the oldest first
+   * @param items the retries, or the cancelled, released or deleted jobs, the oldest first
    * @param skipped the matching jobs that were not changed
    * @param nextCursor the cursor for the next page of matching jobs; null if there are no more
    */
@@ -255,19 +256,24 @@ final class JobActionController {
   @Requires(AccessLevel.SUBMIT)
   @ResponseStatus(HttpStatus.NO_CONTENT)
   void release(@PathVariable JobId id) {
-    Job job = find(id);
-    if (job.spec().parent() != null) {
-      throw ProblemException.of(
-          ProblemType.WRONG_STATE,
-          "The job is a child of %s. Release the root job of its tree instead."
-              .formatted(job.spec().parent()));
+    Optional<String> refusal = new Releases(service).release(find(id));
+    if (refusal.isPresent()) {
+      throw ProblemException.of(ProblemType.WRONG_STATE, refusal.get());
     }
-    if (!job.status().isFinal()) {
-      throw ProblemException.of(
-          ProblemType.WRONG_STATE,
-          "The job is %s. Only a finished job can be released.".formatted(job.status()));
-    }
-    service.release(id);
+  }
+
+  @PostMapping("/release")
+  @Requires(AccessLevel.SUBMIT)
+  Changes releaseAll(
+      JobFilter filter,
+      @Valid Range range,
+      @RequestParam @Nullable JobId cursor,
+      @RequestParam MultiValueMap<String, String> parameters,
+      HttpEntity<byte[]> request,
+      Caller caller) {
+    refuseBody(request);
+    JobPage page = selectFinished(filter, range, cursor, parameters, caller);
+    return changes(page, new Releases(service).releaseAll(page.jobs()));
   }
 
   @PostMapping("/delete")
@@ -280,18 +286,22 @@ final class JobActionController {
       HttpEntity<byte[]> request,
       Caller caller) {
     refuseBody(request);
+    JobPage page = selectFinished(filter, range, cursor, parameters, caller);
+    return changes(page, new Deletions(store, service).deleteSelected(page.jobs()));
+  }
+
+  private JobPage selectFinished(
+      JobFilter filter,
+      Range range,
+      @Nullable JobId cursor,
+      MultiValueMap<String, String> parameters,
+      Caller caller) {
     requireFilter(filter, parameters);
-    JobPage page =
-        select(
-            filter,
-            range,
-            new Scope.Jobs(),
-            cursor,
-            parameters,
-            FINISHED,
-            JobStatus::isFinal,
-            caller);
-    Map<JobId, String> refusals = new Deletions(store, service).deleteSelected(page.jobs());
+    return select(
+        filter, range, new Scope.Jobs(), cursor, parameters, FINISHED, JobStatus::isFinal, caller);
+  }
+
+  private Changes changes(JobPage page, Map<JobId, String> refusals) {
     List<JobView> items = new ArrayList<>();
     List<Skipped> skipped = new ArrayList<>();
     for (Job job : page.jobs().reversed()) {

@@ -28,6 +28,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.util.Base64;
+import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.io.Resource;
@@ -148,7 +149,7 @@ final class JobResultController {
       HttpServletResponse response) {
     Content file = fileOf(id, digest);
     check(file.bytes(), () -> fileOf(id, digest));
-    return send(file, name == null ? null : FileEntry.baseName(name), range, client, response);
+    return send(id, file, name == null ? null : FileEntry.baseName(name), range, client, response);
   }
 
   private Content fileOf(JobId id, Digest digest) {
@@ -173,7 +174,7 @@ final class JobResultController {
       throws IOException {
     if (!content.isComposite()) {
       check(content.bytes(), () -> requireKept(id, content));
-      return send(content, content.fileName().orElse(null), range, client, response);
+      return send(id, content, content.fileName().orElse(null), range, client, response);
     }
     // A batch's body is not a JSON value, and a malicious worker's result may not be one either.
     Bytes json =
@@ -200,11 +201,12 @@ final class JobResultController {
     return ProblemException.of(
         ProblemType.FILE_GONE,
         "The job no longer has this file. Submit the job again. To retain results longer, raise"
-            + " grapevine.storage.max-results-size. To retain used payloads and released jobs"
-            + " longer, raise max-kept-size.");
+            + " grapevine.storage.kept-at-least or max-results-size. To retain used payloads and"
+            + " released jobs longer, raise max-kept-size.");
   }
 
-  private static ResponseEntity<Resource> send(
+  private ResponseEntity<Resource> send(
+      JobId job,
       Content content,
       @Nullable String name,
       @Nullable String range,
@@ -225,7 +227,16 @@ final class JobResultController {
       answer.header(
           HttpHeaders.CONTENT_DISPOSITION, disposition.filename(name, UTF_8).build().toString());
     }
-    return new ContentResource(content.bytes(), client.account()).send(answer, range);
+    Runnable whenSent = () -> {};
+    // Content in the job's row has no protection of its own.
+    if (client.receivesBody() && (content.hasBlobs() || content.bytes().source() != null)) {
+      whenSent =
+          () -> {
+            var _ =
+                store.files().recordDownload(job, client.name(), List.of(content.body().digest()));
+          };
+    }
+    return new ContentResource(content.bytes(), client.account(), whenSent).send(answer, range);
   }
 
   /**

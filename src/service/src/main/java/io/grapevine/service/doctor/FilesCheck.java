@@ -11,8 +11,9 @@ import java.util.function.Supplier;
  * being deleted.
  */
 record FilesCheck(Supplier<FileUsage> files) implements Finding.Check {
-  /** The GrapevineResultsNearLimit alert uses the same threshold. */
+  // The alerts on results use the same thresholds.
   private static final double NEARLY_FULL = 0.8;
+  private static final double NEARLY_REFUSING = 0.7;
 
   @Override
   public List<Finding> examine() {
@@ -21,11 +22,19 @@ record FilesCheck(Supplier<FileUsage> files) implements Finding.Check {
     String advice =
         "Fetch the results of finished jobs, then release or delete those jobs. Alternatively, free"
             + " some space, or raise grapevine.storage.max-results-size.";
-    if (usage.resultBytes() > NEARLY_FULL * usage.maxResultBytes()) {
+    if (usage.protectedRatio() > NEARLY_REFUSING) {
       found.add(
           Finding.warning(
               "files",
-              "The files of results and dead jobs take %s MB. Above %s MB, the oldest are deleted."
+              "Protected jobs take %s MB, which is %s %% of their limit. At 100 %%, the client that stores most cannot submit jobs."
+                  .formatted(
+                      usage.protectedBytes() >> 20, Math.round(100 * usage.protectedRatio())),
+              advice + " To protect jobs for less time, shorten grapevine.storage.kept-at-least."));
+    } else if (usage.resultBytes() > NEARLY_FULL * usage.maxResultBytes()) {
+      found.add(
+          Finding.warning(
+              "files",
+              "Results and dead jobs take %s MB. Above %s MB, their oldest unprotected files are deleted."
                   .formatted(usage.resultBytes() >> 20, usage.maxResultBytes() >> 20),
               advice));
     }

@@ -23,6 +23,18 @@ class FilesCheckTest {
   }
 
   @Test
+  void protectedJobsNearTheirLimitAnnounceTheRefusal() {
+    var usage = new FileUsage(0, 90 << 20, 100 << 20, 90 << 20, 0.9, 0, 0, Optional.empty());
+
+    assertFinding(
+        new FilesCheck(() -> usage).examine(),
+        Severity.WARNING,
+        "90 %",
+        "cannot submit",
+        "kept-at-least");
+  }
+
+  @Test
   void lostFilesAreCountedWithoutDisposableOnes() {
     assertFinding(examine(0, 3, Optional.empty()), Severity.NOTE, "deleted 3 files");
   }
@@ -36,7 +48,7 @@ class FilesCheckTest {
 
   private static List<Finding> examine(long resultMegabytes, long lost, Optional<Path> mark) {
     return new FilesCheck(
-            () -> new FileUsage(1 << 30, resultMegabytes << 20, 100 << 20, lost, 7, mark))
+            () -> new FileUsage(1 << 30, resultMegabytes << 20, 100 << 20, 0, 0, lost, 7, mark))
         .examine();
   }
 

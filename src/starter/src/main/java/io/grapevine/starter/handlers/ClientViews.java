@@ -12,7 +12,9 @@ import io.grapevine.coordination.schedule.Cron;
 import io.grapevine.coordination.schedule.Interval;
 import io.grapevine.coordination.schedule.Recurrence;
 import io.grapevine.coordination.schedule.Schedule;
+import io.grapevine.coordination.tree.FilePlaces;
 import io.grapevine.coordination.tree.JobTrees;
+import io.grapevine.files.EndOfStream;
 import io.grapevine.files.FileLayout;
 import io.grapevine.files.TemporaryFolders;
 import io.grapevine.job.AttemptEnd;
@@ -20,6 +22,8 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.Job;
 import io.grapevine.job.Outcome;
+import io.grapevine.job.data.Blob;
+import io.grapevine.job.data.Digest;
 import io.grapevine.starter.payloads.PathModule;
 import io.grapevine.starter.payloads.Payloads;
 import io.grapevine.work.WorkContext;
@@ -35,6 +39,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.ParameterizedTypeReference;
@@ -125,7 +130,12 @@ public final class ClientViews {
       long skippedTurns)
       implements ScheduleInfo {}
 
-  public record Result(JobId job, Content content, Payloads payloads) implements JobResult {
+  /**
+   * @param onDownload gets the digests of the stored files that the application has read whole
+   */
+  public record Result(
+      JobId job, Content content, Payloads payloads, Consumer<List<Digest>> onDownload)
+      implements JobResult {
     @Override
     public String mediaType() {
       return content.mediaType();
@@ -133,18 +143,18 @@ public final class ClientViews {
 
     @Override
     public <T> T as(ParameterizedTypeReference<T> type) {
-      return payloads.readValue(
-          content,
-          payloads.json().constructType(type.getType()),
-          files -> FileLayout.save(files, defaultFolder()));
+      return read(type, files -> FileLayout.save(files, defaultFolder()));
     }
 
     @Override
     public <T> T as(ParameterizedTypeReference<T> type, Path folder) {
-      return payloads.readValue(
-          content,
-          payloads.json().constructType(type.getType()),
-          files -> FileLayout.save(files, Files.createDirectories(folder)));
+      return read(type, files -> FileLayout.save(files, Files.createDirectories(folder)));
+    }
+
+    private <T> T read(ParameterizedTypeReference<T> type, FilePlaces.Destination files) {
+      T value = payloads.readValue(content, payloads.json().constructType(type.getType()), files);
+      reportDownload();
+      return value;
     }
 
     private static Path defaultFolder() throws IOException {
@@ -154,12 +164,26 @@ public final class ClientViews {
 
     @Override
     public byte[] bytes() {
-      return content.bytes().array().clone();
+      byte[] bytes = content.bytes().array().clone();
+      reportDownloadOfBody();
+      return bytes;
     }
 
     @Override
     public InputStream stream() {
-      return content.bytes().stream();
+      return new EndOfStream(content.bytes().stream(), this::reportDownloadOfBody);
+    }
+
+    private void reportDownloadOfBody() {
+      if (!content.isComposite()) {
+        reportDownload();
+      }
+    }
+
+    private void reportDownload() {
+      if (content.hasBlobs()) {
+        onDownload.accept(content.blobs().map(Blob::digest).toList());
+      }
     }
   }
 

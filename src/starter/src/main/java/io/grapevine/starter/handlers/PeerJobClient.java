@@ -30,6 +30,7 @@ import io.grapevine.coordination.store.Deletions;
 import io.grapevine.coordination.store.FailedPart;
 import io.grapevine.coordination.store.JobPage;
 import io.grapevine.coordination.store.JobQuery;
+import io.grapevine.coordination.store.Releases;
 import io.grapevine.coordination.store.Retries;
 import io.grapevine.coordination.tree.Child;
 import io.grapevine.coordination.tree.ChildList;
@@ -64,6 +65,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -434,7 +436,13 @@ public final class PeerJobClient implements JobClient, SmartLifecycle {
       throw new NoSuchElementException(
           "Job %s succeeded, but one of its result files has since been deleted.".formatted(job));
     }
-    return new ClientViews.Result(ClientViews.id(job), result, parts.get().payloads());
+    return new ClientViews.Result(
+        ClientViews.id(job),
+        result,
+        parts.get().payloads(),
+        digests -> {
+          var _ = service().store().files().recordDownload(job, name, digests);
+        });
   }
 
   private static NoSuchElementException unknown(JobId id) {
@@ -527,10 +535,23 @@ public final class PeerJobClient implements JobClient, SmartLifecycle {
   }
 
   @Override
+  public boolean release(JobId id) {
+    return changeIfStored(id, job -> new Releases(service()).release(job));
+  }
+
+  int releaseSelected(List<Job> jobs) {
+    return jobs.size() - callStore(() -> new Releases(service()).releaseAll(jobs)).size();
+  }
+
+  @Override
   public boolean delete(JobId id) {
+    return changeIfStored(id, job -> deletions().delete(job));
+  }
+
+  /** Applies a change that returns its refusal, if any. Returns false if there is no such job. */
+  private boolean changeIfStored(JobId id, Function<Job, Optional<String>> change) {
     Job job = stored(id).orElse(null);
-    Optional<String> refusal =
-        job == null ? Optional.empty() : callStore(() -> deletions().delete(job));
+    Optional<String> refusal = job == null ? Optional.empty() : callStore(() -> change.apply(job));
     if (refusal.isPresent()) {
       throw new IllegalStateException(refusal.get());
     }

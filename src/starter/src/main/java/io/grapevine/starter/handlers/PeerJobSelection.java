@@ -102,6 +102,11 @@ final class PeerJobSelection implements JobSelection {
   }
 
   @Override
+  public long release() {
+    return changeAll(JobStatus::isFinal, client::releaseSelected);
+  }
+
+  @Override
   public long delete() {
     return changeAll(JobStatus::isFinal, client::deleteSelected);
   }

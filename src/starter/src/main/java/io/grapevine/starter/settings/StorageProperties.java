@@ -25,11 +25,16 @@ import org.springframework.util.unit.DataSize;
  *     over its jobs
  * @param keptFor how long successful jobs are retained
  * @param deadKeptFor how long unsuccessful jobs are retained
- * @param maxKept maximum number of retained jobs, applied separately to successful and unsuccessful
- *     jobs; the oldest are removed first
- * @param maxKeptSize maximum total size of retained jobs, applied separately to successful jobs, to
- *     unsuccessful jobs, and to the files of successful jobs' payloads and of released jobs
- * @param maxResultsSize maximum total size of the files of results and dead jobs; defaults to half
+ * @param keptAtLeast how long a finished job and its files are protected from the limits below,
+ *     unless the job is released or has no result; a shorter kept-for or dead-kept-for takes
+ *     precedence
+ * @param maxKept maximum number of retained jobs that are not protected, applied separately to
+ *     successful and unsuccessful jobs; the oldest are removed first
+ * @param maxKeptSize maximum total size of retained jobs that are not protected, applied separately
+ *     to successful jobs, to unsuccessful jobs, and to the files of successful jobs' payloads and
+ *     of released jobs
+ * @param maxResultsSize maximum total size of protected jobs and of the files of results and dead
+ *     jobs; if protected jobs fill it, the client that stores most cannot submit; defaults to half
  *     the disk space that would be free without them, or 20GB in PostgreSQL, or 1TB in a bucket
  */
 @ConfigurationProperties("grapevine.storage")
@@ -42,6 +47,7 @@ public record StorageProperties(
     @Bounds(min = 1000) @DefaultValue("15s") Duration lease,
     @Bounds(min = 1) @DefaultValue("30d") Duration keptFor,
     @Bounds(min = 1) @DefaultValue("30d") Duration deadKeptFor,
+    @Bounds(min = 0) @DefaultValue("24h") Duration keptAtLeast,
     @Bounds(min = 1) @DefaultValue("100000") long maxKept,
     @Bounds(min = 1) @DefaultValue("2GB") DataSize maxKeptSize,
     @Bounds(min = 1) @Nullable DataSize maxResultsSize) {
@@ -56,6 +62,7 @@ public record StorageProperties(
     return new JobStoreConfig(
         keptFor,
         deadKeptFor,
+        keptAtLeast,
         maxKept,
         maxKeptSize.toBytes(),
         maxResultsSize == null ? null : maxResultsSize.toBytes(),
