@@ -1,5 +1,6 @@
 # One requester, with the web UI and the API at http://127.0.0.1:8080, and two workers.
 # Start:        docker compose up --build --wait
+# The API key:  docker compose exec -T requester cat data/access.key
 # More workers: docker compose up --scale worker=4 --wait
 # Variables: GRAPEVINE_IMAGE is the image to build and run. JDK_IMAGE and JRE_IMAGE are the base images of the build.
 # GRAPEVINE_JOIN_HOST is the name or address at which invited machines reach this one. It opens GRAPEVINE_JOIN_PORT, by default 4001.
@@ -33,9 +34,6 @@ x-peer: &peer
 x-environment: &environment
   # Listen on all of the container's interfaces. "ports" controls external access.
   SERVER_ADDRESS: 0.0.0.0
-  # No API key is required, because only this machine can reach the port. Remove this setting before you expose the port. The key
-  # is then in data/access.key.
-  GRAPEVINE_ACCESS_OPEN: "true"
   # The host names that other containers use to reach a peer. Its own host name is always allowed.
   GRAPEVINE_REST_ALLOWEDHOSTS: requester,worker,peers
   GRAPEVINE_NETWORK_BOOTSTRAP: /dns4/peers/tcp/4001
@@ -60,7 +58,7 @@ services:
     environment:
       <<: *environment
       GRAPEVINE_ROLES: requester
-    # Bind to loopback only. Otherwise anyone who can reach this machine could submit jobs.
+    # Bind to loopback only, because plain HTTP shows the key to the network.
     ports: ["127.0.0.1:${GRAPEVINE_HTTP_PORT:-8080}:8080"]
     volumes: [requester:/grapevine/data, network:/grapevine/network]
   worker:

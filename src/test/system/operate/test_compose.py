@@ -10,6 +10,7 @@ import os
 import re
 import subprocess
 import time
+import urllib.error
 import urllib.request
 
 import pytest
@@ -33,6 +34,7 @@ def project(monkeypatch):
     """Gives Compose a project of its own, and removes that afterwards."""
     monkeypatch.setenv("COMPOSE_PROJECT_NAME", NAME)
     monkeypatch.setenv("GRAPEVINE_IMAGE", NAME)
+    monkeypatch.setenv("KEY", "")
     monkeypatch.setenv("GRAPEVINE_HTTP_PORT", PORTS[0])
     monkeypatch.setenv("GRAPEVINE_HTTP_PORT_2", PORTS[1])
     yield
@@ -56,12 +58,24 @@ def do(lines, expected=""):
     return done.stdout
 
 
+def run_with_key(lines, expected=""):
+    """Runs a block that sets KEY, and keeps that variable for later blocks, as the reader's shell does."""
+    os.environ["KEY"] = do(lines + 'echo; echo "$KEY"', expected).split()[-1]
+
+
 def job(port=PORTS[0]):
-    do(block('"type":"echo"').replace("8080", port), '"SUCCEEDED"')
+    _, submit = block('"type":"echo"').split("\n", 1)
+    do(submit.replace("8080", port), '"SUCCEEDED"')
+
+
+def api_needs_the_key(port):
+    with pytest.raises(urllib.error.HTTPError, match="401"):
+        call(port, "jobs", Authorization="")
 
 
 def call(port, path, body=None, **headers):
-    headers = {"Content-Type": "application/json", **{name.replace("_", "-"): value for name, value in headers.items()}}
+    headers = {"Content_Type": "application/json", "Authorization": f"Bearer {os.environ['KEY']}", **headers}
+    headers = {name.replace("_", "-"): value for name, value in headers.items() if value}
     request = urllib.request.Request(
         f"http://127.0.0.1:{port}/api/v1/{path}", body and json.dumps(body).encode(), headers
     )
@@ -118,7 +132,7 @@ def second_requester_stands_in():
     assert call(PORTS[0], "session/callback-secret") == call(PORTS[1], "session/callback-secret")
     do(f"{POSTGRES} stop worker")
     request = {"type": "echo", "payload": 1, "timeout": "10m"}
-    first, second = (call(port, "jobs", request, Idempotency_Key="one", X_Client_Id="check")["id"] for port in PORTS)
+    first, second = (call(port, "jobs", request, Idempotency_Key="one")["id"] for port in PORTS)
     assert first == second, "One idempotency key led to two jobs."
     do(f"{POSTGRES} stop requester && {POSTGRES} start worker")
     assert any(call(PORTS[1], f"jobs/{first}", Prefer="wait=20")["status"] == "SUCCEEDED" for _ in range(6)), (
@@ -128,8 +142,9 @@ def second_requester_stands_in():
 
 def test_compose_commands_work_as_they_are_written(project, tmp_path):
     do(block("docker compose up --build"))
-    job()
-    do("docker compose exec -T requester grapevine open", "http://")
+    run_with_key(block('"type":"echo"').replace("8080", PORTS[0]), '"SUCCEEDED"')
+    api_needs_the_key(PORTS[0])
+    do(block("grapevine open"), "http://localhost:8080/#login=")
     python_pool_finishes_its_job(tmp_path)
     invited_machine_does_a_job()
     do(block("cat >network/secret") + "docker compose up --no-recreate --wait")
@@ -141,8 +156,10 @@ def test_compose_commands_work_as_they_are_written(project, tmp_path):
     do(block("docker compose rm"))
     do("docker compose ps --all --quiet worker | wc -l", "(?m)^0$")
     do("docker compose down --volumes")
-    do(block("docker-compose.postgres.yml"))
-    for port in PORTS:
+    run_with_key(block("docker-compose.postgres.yml"))
+    for port, service in zip(PORTS, ("requester", "requester-2"), strict=True):
+        api_needs_the_key(port)
         job(port)
+        do(f"{POSTGRES} exec -T {service} grapevine open", "#login=")
     second_requester_stands_in()
     assert not unused, f"These blocks are not checked: {unused}"

@@ -10,6 +10,7 @@ import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
+import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
@@ -45,9 +46,19 @@ class DeploymentPropertiesTest {
         .containsAll(variables(Path.of("src/docker/join.yml"), "(?m)^ +(GRAPEVINE_[A-Z_]+):"))
         .containsAll(variables(Path.of("docker-compose.yml"), "(?m)^ +(GRAPEVINE_[A-Z_]+):"))
         .containsAll(
-            variables(Path.of("docker-compose.postgres.yml"), "(?m)^ +(GRAPEVINE_[A-Z_]+):"))
+            variables(
+                Path.of("docker-compose.postgres.yml"),
+                "(?m)^ +(GRAPEVINE_(?:ACCESS_KEYS|[A-Z_]+))"))
         .containsAll(
             variables(Path.of("docker-compose.python.yml"), "(?m)^ +(GRAPEVINE_[A-Z_]+):"));
+  }
+
+  @Test
+  void composeFilesDoNotSwitchKeysOff() throws IOException {
+    for (String file : List.of("", ".postgres", ".python")) {
+      assertThat(variables(Path.of("docker-compose" + file + ".yml"), "(GRAPEVINE_[A-Z_]+)"))
+          .doesNotContain("GRAPEVINE_ACCESS_OPEN");
+    }
   }
 
   /** All properties as environment variables: dots become underscores, dashes go. */
