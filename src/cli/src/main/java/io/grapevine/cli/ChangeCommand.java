@@ -65,11 +65,13 @@ abstract class ChangeCommand extends PeerCommand {
     }
     for (JobId id : ids) {
       try {
+        boolean isDeletion = action.equals("delete");
+        JobId target = isDeletion ? id : peer.latestRetry(id);
         JsonNode job =
-            action.equals("delete")
-                ? peer.call("DELETE", "/jobs/" + id)
-                : peer.call("POST", "/jobs/" + peer.latestRetry(id) + "/" + action + changes);
-        terminal.print(job.path("id").asString(id.toString()));
+            isDeletion
+                ? peer.call("DELETE", "/jobs/" + target)
+                : peer.call("POST", "/jobs/" + target + "/" + action + changes);
+        terminal.print(job.path("id").asString(target.toString()));
         changed(job);
       } catch (IOException refused) {
         fail(id + ": " + refused.getMessage());
@@ -144,6 +146,18 @@ abstract class ChangeCommand extends PeerCommand {
             "The cancelled successors of %s were not retried. To retry them, and all other dead jobs: grapevine retry --dead"
                 .formatted(dead));
       }
+    }
+  }
+
+  @Command(
+      name = "release",
+      description = {
+        "Release finished jobs whose results you no longer need, and print their ids.",
+        "The peer may then delete these jobs and their files whenever it needs the space."
+      })
+  static final class Release extends ChangeCommand {
+    Release(Terminal terminal, PeerClient peer) {
+      super(terminal, peer, "release");
     }
   }
 

@@ -93,6 +93,7 @@ public final class GrapevineCommand {
             .addSubcommand(new InspectCommand.Result(terminal, peer))
             .addSubcommand(new ChangeCommand.Cancel(terminal, peer))
             .addSubcommand(new ChangeCommand.Retry(terminal, peer))
+            .addSubcommand(new ChangeCommand.Release(terminal, peer))
             .addSubcommand(new ChangeCommand.Delete(terminal, peer))
             .addSubcommand(new QueuesCommand(terminal, peer))
             .addSubcommand(new SchedulesCommand(terminal, peer))

@@ -261,7 +261,7 @@ class ClientCommandsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"jobs, 0", "cancel, 1", "retry, 1", "delete, 1"})
+  @CsvSource({"jobs, 0", "cancel, 1", "retry, 1", "release, 1", "delete, 1"})
   void commandWithAFilterContinuesAfterAnEmptyPageAndASkippedJob(String command, int exitCode) {
     answer(
         "/",
@@ -275,6 +275,30 @@ class ClientCommandsTest {
 
     assertThat(user.out()).contains(JOB);
     assertThat(calls).hasSize(2).allMatch(call -> call.contains("error=a%26b"));
+  }
+
+  @Test
+  void releasePrintsTheReleasedRetryAndContinuesAfterARefusal() {
+    String retry = JOB.replace("0001", "0002");
+    String running = JOB.replace("0001", "0003");
+    answer(200, Map.of());
+    answer("/api/v1/jobs/" + JOB, 200, _ -> Map.of("retriedBy", retry));
+    answer("/api/v1/jobs/" + running + "/release", 409, _ -> Map.of("detail", "It is running."));
+
+    assertThat(run("release " + running + " ID")).isOne();
+
+    assertThat(user.out().lines()).containsExactly(retry);
+    assertThat(user.err()).contains(running + ": ", "It is running.");
+  }
+
+  @Test
+  void releaseSendsItsFilterToThePeer() {
+    answer(200, Map.of("items", List.of(Map.of("id", JOB))));
+
+    assertThat(run("release --type unzip")).isZero();
+
+    assertThat(calls).containsExactly("POST /api/v1/jobs/release?type=unzip");
+    assertThat(user.out().lines()).containsExactly(JOB);
   }
 
   @Test
@@ -333,6 +357,7 @@ class ClientCommandsTest {
 
   @ParameterizedTest
   @CsvSource({
+    "release",
     "delete",
     "cancel ID --type x",
     "delete --dead --status succeeded",
@@ -396,6 +421,7 @@ class ClientCommandsTest {
     "logs ID, GET /api/v1/jobs/NEW/log?follow=false",
     "cancel ID, POST /api/v1/jobs/NEW/cancel",
     "retry ID -o attemptTimeout=2h, POST /api/v1/jobs/NEW/retry?attemptTimeout=2h",
+    "release ID, POST /api/v1/jobs/NEW/release",
     "jobs --parent ID, GET /api/v1/jobs?limit=200&parent=NEW",
     "delete ID, DELETE /api/v1/jobs/ID"
   })
@@ -409,7 +435,7 @@ class ClientCommandsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"retry, false", "delete, true", "jobs, true"})
+  @CsvSource({"retry, false", "release, true", "delete, true", "jobs, true"})
   void deadOptionFiltersByStatusInAllCommandsExceptRetry(String command, boolean namesStatuses) {
     answer(200, Map.of("items", List.of(Map.of("id", JOB))));
 
@@ -640,7 +666,7 @@ class ClientCommandsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"cancel", "retry", "delete"})
+  @CsvSource({"cancel", "retry", "release", "delete"})
   void filterThatMatchesNothingPointsToTheParent(String action) {
     answer("/", 200, uri -> uri.getQuery().equals("type=child") ? "{}" : "{\"items\": [{}]}");
 

@@ -271,7 +271,7 @@ final class MapRun {
 
   /**
    * Releases an input's job, if any. Failed jobs are released too, because their files would
-   * otherwise count against the quota for an hour.
+   * otherwise stay protected from eviction.
    */
   private void release(String input) throws IOException {
     Entry entry = journal.find(input).orElse(null);
