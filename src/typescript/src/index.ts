@@ -363,13 +363,17 @@ export class Job<Result = unknown> {
    */
   async *followLog(): AsyncGenerator<string> {
     await this.#state();
-    const response = await this.#client.request(`${this.#path}/log?follow=true`);
+    const path = this.#path;
+    const response = await this.#client.request(`${path}/log?follow=true`);
     const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader();
     try {
       for (let next = await reader.read(); !next.done; next = await reader.read()) yield next.value;
     } finally {
       await reader.cancel();
     }
+    // A proxy may end the response properly although the peer's response was cut.
+    const { finishedAt }: JobState = await (await this.#client.request(path)).json();
+    if (!finishedAt) throw new GrapevineError(`The log of job ${this.id} ended before the job did. Follow it again.`);
   }
 
   /** Cancels the job. Returns false if it had already finished. */

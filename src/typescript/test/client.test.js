@@ -304,6 +304,14 @@ test('progress and the log arrive while the job runs', async t => {
   assert.equal(log, 'before\nafter\n');
 });
 
+test('a followed log that ends before its job is an error', async t => {
+  const state = { finishedAt: null };
+  t.mock.method(globalThis, 'fetch', async url => (url.pathname.endsWith('/log') ? new Response('half') : Response.json(state)));
+  await assert.rejects(Array.fromAsync(client.job('a').followLog()), /ended before the job/);
+  state.finishedAt = '2030-01-01T00:00:00Z';
+  assert.deepEqual(await Array.fromAsync(client.job('a').followLog()), ['half']);
+});
+
 test('a signal ends only the wait, and cancel ends the job', async t => {
   const { job } = await waitingJob(t);
   const wait = new AbortController();

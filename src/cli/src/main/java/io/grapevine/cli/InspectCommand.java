@@ -165,7 +165,12 @@ abstract class InspectCommand extends PeerCommand {
 
     @Override
     public Integer call() throws IOException {
-      Terminal.copyText(peer.open("/jobs/" + latest() + "/log?follow=" + follow), terminal.out());
+      String job = "/jobs/" + latest();
+      Terminal.copyText(peer.open(job + "/log?follow=" + follow), terminal.out());
+      // A proxy may end the response properly although the peer's response was cut.
+      if (follow && !peer.call("GET", job).hasNonNull("finishedAt")) {
+        throw new IOException("The log ended before the job did. Run the command again.");
+      }
       return ExitCode.OK;
     }
   }

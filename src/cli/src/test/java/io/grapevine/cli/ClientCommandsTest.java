@@ -677,6 +677,14 @@ class ClientCommandsTest {
   }
 
   @Test
+  void followedLogThatEndsBeforeItsJobIsAnError() {
+    answer(200, Map.of("id", JOB, "status", "RUNNING"));
+
+    assertThat(run("logs -f ID")).isOne();
+    assertThat(user.err()).contains("ended before the job");
+  }
+
+  @Test
   void endOfAnIdIsRefusedWithAWayToFindTheWholeOne() {
     assertThat(run("show 00a1b2c3")).isEqualTo(2);
     assertThat(user.err()).contains("full id", "grapevine jobs 00a1b2c3");
