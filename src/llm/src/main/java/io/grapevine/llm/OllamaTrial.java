@@ -17,7 +17,7 @@ import tools.jackson.databind.node.ObjectNode;
  * @param path the path of the native endpoint
  */
 record OllamaTrial(String path, ObjectNode body) {
-  /** Returns empty for the Responses API, whose own member {@code truncation} decides. */
+  /** Returns empty if the request allows shortening, or Ollama does not have its endpoint. */
   static Optional<OllamaTrial> of(ModelRequest request, String model) {
     ObjectNode asked = request.body();
     ObjectNode body =
@@ -37,8 +37,44 @@ record OllamaTrial(String path, ObjectNode body) {
           case "/v1/embeddings" ->
               new OllamaTrial(
                   "/api/embed", body.put("dimensions", 1).set("input", asked.get("input")));
+          case "/v1/responses" ->
+              asked.path("truncation").stringValue("").equals("auto")
+                  ? null
+                  : new OllamaTrial("/api/chat", withChat(body, asked));
           default -> null;
         });
+  }
+
+  /** Adds the messages and tools of a request for the Responses API. */
+  private static ObjectNode withChat(ObjectNode body, ObjectNode asked) {
+    ArrayNode messages = body.putArray("messages");
+    if (asked.hasNonNull("instructions")) {
+      addMessage(message("system", asked.path("instructions")), messages);
+    }
+    if (asked.path("input").isString()) {
+      addMessage(message("user", asked.path("input")), messages);
+    }
+    for (JsonNode item : asked.path("input")) {
+      if (item.has("role")) {
+        addMessage(item, messages);
+      } else if (item.has("output")) {
+        addMessage(message("tool", item.path("output")), messages);
+      } else if (item.has("arguments")) {
+        ObjectNode call = body.objectNode().put("role", "assistant");
+        call.putArray("tool_calls").addObject().set("function", item);
+        addMessage(call, messages);
+      }
+    }
+    for (JsonNode tool : asked.path("tools")) {
+      if (tool.path("type").stringValue("").equals("function")) {
+        body.withArrayProperty("tools").addObject().put("type", "function").set("function", tool);
+      }
+    }
+    return body;
+  }
+
+  private static ObjectNode message(String role, JsonNode content) {
+    return JsonMapper.shared().createObjectNode().put("role", role).set("content", content);
   }
 
   /** Makes one native message of each content part, as Ollama does. */

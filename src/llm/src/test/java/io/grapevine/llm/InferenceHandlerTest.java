@@ -343,6 +343,9 @@ class InferenceHandlerTest {
             + " }'}}]}]; 'arguments':{}",
         "/v1/chat/completions; /api/chat; 'tools':[{'type':'function'}];"
             + " 'tools':[{'type':'function'}]",
+        "/v1/responses; /api/chat; 'input':'long'; 'role':'user','content':'long'",
+        "/v1/responses; /api/chat; 'instructions':'long'; 'role':'system','content':'long'",
+        "/v1/responses; /api/chat; 'input':[{'output':'long'}]; 'role':'tool','content':'long'",
         "/v1/completions; /api/generate; 'prompt':'long'; 'prompt':'long'",
         "/v1/embeddings; /api/embed; 'input':['long']; 'input':['long']"
       })
@@ -359,6 +362,18 @@ class InferenceHandlerTest {
     assertThat(server.requests().getLast().replace('"', '\''))
         .startsWith(own)
         .contains("'truncate':false", sent);
+  }
+
+  @Test
+  void ollamaMayShortenAPromptIfTheRequestSaysSo() throws Exception {
+    server
+        .json("/api/version", "{\"version\":\"1\"}")
+        .json("/api/tags", "{\"models\":[{\"name\":\"m\"}]}")
+        .json("/v1/responses", "{}");
+
+    handler(server).run(job("/v1/responses", "{'model':'m','input':'a','truncation':'auto'}"));
+
+    assertThat(server.requests()).noneMatch(request -> request.startsWith("/api/chat"));
   }
 
   @Test
