@@ -3382,7 +3382,7 @@ components:
             - type: "null"
           description: >-
             AT_LEAST_ONCE: another worker tries after a failure, so the job may run more than once. AT_MOST_ONCE: no
-            retry once a worker may have started. Default: AT_LEAST_ONCE.
+            retry once a worker may have started. Default: AT_LEAST_ONCE, unless the work type declares AT_MOST_ONCE.
         requirements:
           anyOf: [{$ref: "#/components/schemas/Requirements"}, {type: "null"}]
           description: "Requirements on the worker's attributes. Default: none."

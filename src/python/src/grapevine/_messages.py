@@ -39,7 +39,7 @@ class Description:
     concurrency: int
     keep_slot: bool
     defaults: dict[str, object]
-    """The default options that a requester applies to its own tasks, in the REST API's format."""
+    """The options that also hold for jobs which are submitted by name, in the REST API's format."""
     other_options: list[str]
 
 

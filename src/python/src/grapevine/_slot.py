@@ -142,7 +142,7 @@ def describe(task: Task[..., Any, Any]) -> Description:
     payload, result = _as_json(task, signature.schema), _as_json(task, signature.result_schema)
     options = {name: it for name, it in task._options.items() if it is not None}
     defaults = as_members(
-        {it: options.pop(it, None) for it in ("attempt_timeout", "max_attempts", "backoff")}
+        {it: options.pop(it, None) for it in ("attempt_timeout", "max_attempts", "backoff", "delivery")}
     )
     return Description(
         task.name, summary, payload, result, task.concurrency or 0, task.keep_slot, defaults, sorted(options)

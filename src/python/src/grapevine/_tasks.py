@@ -164,7 +164,7 @@ def task(
     unless `keep_slot` is set, which is useful for a model that is slow to load.
 
     The other options apply to every job that `submit` creates. A job submitted by type name gets only
-    `attempt_timeout`, `max_attempts` and `backoff`, and only if its requester also runs this task.
+    `attempt_timeout`, `max_attempts`, `backoff` and `delivery`.
 
     By default a job gets three attempts of ten minutes each. A timeout raises `KeyboardInterrupt` in the
     function.

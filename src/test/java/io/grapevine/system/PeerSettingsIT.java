@@ -14,8 +14,11 @@ import io.grapevine.client.JobHandler;
 import io.grapevine.client.JobId;
 import io.grapevine.client.JobRejectedException;
 import io.grapevine.coordination.directory.WorkTypeDescription;
+import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobStatus;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WaitReason.Cause;
 import io.grapevine.job.WorkType;
@@ -27,6 +30,7 @@ import io.grapevine.storage.results.SqlResultStore;
 import io.grapevine.storage.sql.TestPostgres;
 import io.grapevine.testing.Ports;
 import io.grapevine.testing.TcpRelay;
+import io.grapevine.work.DeclaredOptions;
 import io.grapevine.work.WorkContext;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
@@ -94,12 +98,47 @@ class PeerSettingsIT {
     }
   }
 
+  private static final class Failing implements WorkHandler {
+    static final BackoffPolicy BACKOFF = BackoffPolicy.of(Duration.ofMillis(1), null);
+
+    @Override
+    public WorkType type() {
+      return new WorkType("failing");
+    }
+
+    @Override
+    public DeclaredOptions options() {
+      return new DeclaredOptions(
+          JobOptions.builder().maxAttempts(99).backoff(BACKOFF).build(), List.of());
+    }
+
+    @Override
+    public WorkResult run(WorkContext job) {
+      throw new IllegalStateException("the bank did not confirm");
+    }
+  }
+
   @AfterEach
   void stop() {
     machines.reversed().forEach(Machine::close);
   }
 
   // Jobs
+
+  @Test
+  void remoteHandlersDeclarationReplacesTheClientsDefaultsWithinTheRequestersLimit() {
+    Machine requester = start("a", REQUESTER, "jobs.max-attempts=11");
+    // The requester's own declaration would take precedence, so the worker alone has this type.
+    Machine worker = start(List.of(new Failing()), "b", WORKER, requester.asBootstrap());
+
+    JobId id = requester.jobs().submit("failing", 1);
+
+    await().atMost(PATIENCE).until(() -> requester.job(id).status() == JobStatus.FAILED);
+    assertThat(requester.job(id).currentOptions().maxAttempts()).isEqualTo(11);
+    assertThat(requester.job(id).attempts()).filteredOn(Job.Attempt::mayHaveStarted).hasSize(11);
+    assertThat(requester.job(id).currentOptions().backoff()).isEqualTo(Failing.BACKOFF);
+    assertThat(requester.job(id).worker()).isEqualTo(worker.peer().peerId());
+  }
 
   /** The fair requester gives neither long job itself, so it knows of them only from its ledger. */
   @Test
@@ -409,7 +448,12 @@ class PeerSettingsIT {
     List<WorkType> types = longTypes(MAX_WORK_TYPES);
     Machine requester = start("requester", REQUESTER);
     String chosen = types.stream().map(WorkType::name).collect(joining(","));
-    start(types, "worker", WORKER, requester.asBootstrap(), "worker.work-types=" + chosen);
+    start(
+        handlersOf(types),
+        "worker",
+        WORKER,
+        requester.asBootstrap(),
+        "worker.work-types=" + chosen);
 
     await()
         .atMost(PATIENCE)
@@ -427,9 +471,13 @@ class PeerSettingsIT {
   @Test
   void workerWithTooManyWorkTypesDoesNotStart() {
     // The worker also has echo and gate.
-    assertThatThrownBy(() -> start(longTypes(MAX_WORK_TYPES - 1), "worker", WORKER))
+    assertThatThrownBy(() -> start(handlersOf(longTypes(MAX_WORK_TYPES - 1)), "worker", WORKER))
         .rootCause()
         .hasMessageContainingAll("257 work types", "256", "grapevine.worker.work-types");
+  }
+
+  private static List<Trivial> handlersOf(List<WorkType> types) {
+    return types.stream().map(Trivial::new).toList();
   }
 
   private static List<WorkType> longTypes(int count) {
@@ -502,7 +550,7 @@ class PeerSettingsIT {
     return start(List.of(), name, settings);
   }
 
-  private Machine start(List<WorkType> furtherTypes, String name, String... settings) {
+  private Machine start(List<? extends WorkHandler> handlers, String name, String... settings) {
     int port = Ports.reserve();
     Stream<String> usual =
         Stream.of(
@@ -516,8 +564,8 @@ class PeerSettingsIT {
     TestPropertyValues.of(Stream.concat(usual, Stream.of(settings)).map("grapevine."::concat))
         .applyTo(context);
     context.registerBean(SimpleMeterRegistry.class, () -> new SimpleMeterRegistry());
-    for (WorkType type : furtherTypes) {
-      context.registerBean(type.name(), WorkHandler.class, () -> new Trivial(type));
+    for (WorkHandler handler : handlers) {
+      context.registerBean(handler.type().name(), WorkHandler.class, () -> handler);
     }
     context.register(Gate.class, PeerAutoConfiguration.class);
     context.refresh();

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.grapevine.cli.common.Terminal;
 import io.grapevine.job.BackoffPolicy;
+import io.grapevine.job.Delivery;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobOptionsBuilder;
 import io.grapevine.job.data.DurationText;
@@ -108,6 +109,9 @@ final class PythonSupervisor {
     DeclaredOptions declared() throws IOException {
       try {
         JobOptionsBuilder options = JobOptions.builder();
+        defaults
+            .optional("delivery")
+            .ifPresent(it -> options.delivery(Delivery.valueOf(it.asString())));
         defaults.optional("maxAttempts").ifPresent(it -> options.maxAttempts(it.asInt()));
         defaults.optional("attemptTimeout").ifPresent(it -> options.attemptTimeout(duration(it)));
         defaults

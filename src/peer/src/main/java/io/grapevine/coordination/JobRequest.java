@@ -5,7 +5,6 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.ListTypes;
-import io.grapevine.job.OptionRules;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.peer.PeerId;
@@ -25,8 +24,8 @@ import tools.jackson.databind.ser.std.ToStringSerializer;
  * @param client the name of the client; quotas and idempotency keys are per client
  * @param idempotencyKey a client-chosen key of 1 to 255 characters; repeating a request with the
  *     same key returns the same job
- * @param defaults the attempt limit, backoff and attempt timeout to use if the options do not set
- *     them. They are not part of the idempotency fingerprint
+ * @param defaults the client's general defaults, which yield to those of queues and handlers. They
+ *     are not part of the idempotency fingerprint
  */
 public record JobRequest(
     WorkType type,
@@ -71,11 +70,6 @@ public record JobRequest(
     return new JobRequest(type, payload, other, client, idempotencyKey, defaults);
   }
 
-  /** Returns a copy in which unset options are filled in from the defaults. */
-  public JobRequest completed() {
-    return withOptions(OptionRules.withDefaults(options, defaults));
-  }
-
   /** Whether the request is for a batch: its payload has one item per line. */
   public boolean isBatch() {
     return ListTypes.isBatch(payload.mediaType());
@@ -101,7 +95,8 @@ public record JobRequest(
    * their defaults, so adding an option in a later release does not invalidate stored fingerprints.
    */
   public Digest fingerprint() {
-    ObjectNode present = CANONICAL.valueToTree(options.toBuilder().trace(null).build());
+    ObjectNode present =
+        CANONICAL.valueToTree(options.toBuilder().trace(null).ownDelivery(null).build());
     present.properties().removeIf(it -> it.getValue().equals(DEFAULT_OPTIONS.get(it.getKey())));
     return Digest.of(
         CANONICAL.writeValueAsBytes(

@@ -4,11 +4,11 @@ import io.grapevine.job.JobOptions;
 import java.util.List;
 
 /**
- * The job options that a handler declares in code. Workers do not announce them to other peers.
+ * The job options that a handler declares in code.
  *
- * @param defaults the default maximum attempts, backoff and attempt timeout. A requester that has
- *     this handler applies them to jobs that do not set them. They take precedence over the queue's
- *     defaults
+ * @param defaults the maximum attempts, backoff, attempt timeout and delivery for jobs that do not
+ *     set them. A requester that has this handler prefers them to the queue's defaults. Other
+ *     requesters learn them from the worker's bids, as a {@link io.grapevine.job.Declaration}
  * @param others the names of other declared options, which apply only when the job is submitted
  *     through the declaring code's own client
  */

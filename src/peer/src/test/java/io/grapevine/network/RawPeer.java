@@ -134,7 +134,8 @@ public final class RawPeer implements AutoCloseable {
                 1 << 20,
                 new Load(0, 1, 1_000, 0, 0),
                 Duration.ofMillis(1),
-                Attributes.NONE);
+                Attributes.NONE,
+                null);
         stream.output().write(LengthPrefixed.frame(BidCodec.encode(new BidMessage.Placed(bid))));
         stream.output().flush();
       }

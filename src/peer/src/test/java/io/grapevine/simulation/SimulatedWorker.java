@@ -250,7 +250,8 @@ final class SimulatedWorker {
               1_000,
               new Load(0, 100, 100, 0, 0),
               null,
-              Attributes.NONE));
+              Attributes.NONE,
+              null));
       return;
     }
     SimulatedPeer requester = network.peer(to);

@@ -46,6 +46,11 @@ public record BackoffPolicy(Duration initial, Duration max) {
     return Comparables.min(delay.plus(delay.dividedBy(1_000).multipliedBy(jitter)), max);
   }
 
+  /** Returns a policy whose delays do not exceed the limit. */
+  public BackoffPolicy atMost(Duration limit) {
+    return new BackoffPolicy(Comparables.min(initial, limit), Comparables.min(max, limit));
+  }
+
   /**
    * Creates a policy. If {@code max} is null, it defaults to {@link #MAX_DEFAULT} or {@code
    * initial}, whichever is longer.

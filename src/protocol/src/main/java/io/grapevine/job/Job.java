@@ -62,6 +62,19 @@ public record Job(
     return spec.id();
   }
 
+  /**
+   * Returns the options in force, which include the {@link Declaration} of the latest attempt that
+   * is open or has started.
+   */
+  public JobOptions currentOptions() {
+    return attempts.reversed().stream()
+        .filter(it -> it.end() == null || (it.startedAt() != null && it.mayHaveStarted()))
+        .findFirst()
+        .map(it -> spec.under(it.declared()))
+        .orElse(spec)
+        .options();
+  }
+
   /** Returns the worker of the latest attempt, or null if there has been no attempt. */
   public @Nullable PeerId worker() {
     return attempts.isEmpty() ? null : attempts.getLast().worker();
@@ -260,6 +273,7 @@ public record Job(
    *     open, or if the code has no version
    * @param lapse the latest contact change; non-null only while the attempt is open and its contact
    *     is not {@link Contact#HEARD}
+   * @param declared the options that the worker has declared; null for none
    */
   public record Attempt(
       AttemptId id,
@@ -275,7 +289,8 @@ public record Job(
       @Nullable Instant progressAt,
       @Nullable Failure verdict,
       @Nullable String codeVersion,
-      JobEvent.@Nullable ContactChanged lapse) {
+      JobEvent.@Nullable ContactChanged lapse,
+      @Nullable Declaration declared) {
     private static Attempt of(JobEvent.Awarded awarded, int number) {
       return new Attempt(
           awarded.attempt(),
@@ -291,7 +306,8 @@ public record Job(
           null,
           null,
           null,
-          null);
+          null,
+          awarded.slot().declared());
     }
 
     /** Returns the handler's stack trace, or null if no failure included one. */
@@ -324,7 +340,8 @@ public record Job(
           progressAt,
           verdict,
           codeVersion,
-          change.contact() == Contact.HEARD ? null : change);
+          change.contact() == Contact.HEARD ? null : change,
+          declared);
     }
 
     Attempt started(Instant at) {
@@ -342,7 +359,8 @@ public record Job(
           progressAt,
           verdict,
           codeVersion,
-          lapse);
+          lapse,
+          declared);
     }
 
     Attempt reported(Progress next, Instant at) {
@@ -360,7 +378,8 @@ public record Job(
           at,
           verdict,
           codeVersion,
-          lapse);
+          lapse,
+          declared);
     }
 
     Attempt ended(JobEvent.AttemptEnded it) {
@@ -378,7 +397,8 @@ public record Job(
           progressAt,
           it.verdict(),
           it.codeVersion(),
-          null);
+          null,
+          declared);
     }
   }
 }

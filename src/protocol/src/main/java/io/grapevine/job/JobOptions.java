@@ -6,6 +6,7 @@ import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -45,6 +46,10 @@ import org.jspecify.annotations.Nullable;
  * @param retryOf the finished job that this one repeats. Only the requester sets it
  * @param overrides the options that retries of this job or of its ancestors have changed, which
  *     replace those of every descendant; null if there are none
+ * @param ownDelivery true if the client has asked for {@code AT_LEAST_ONCE} explicitly, so that no
+ *     {@link Declaration} changes it; otherwise null
+ * @param declarable how a worker's {@link Declaration} may change the options that the requester
+ *     has filled in; null if it may change none. Only the requester sets it
  */
 @RecordBuilder
 public record JobOptions(
@@ -67,7 +72,9 @@ public record JobOptions(
     @Nullable JobId payloadFrom,
     @Nullable TraceParent trace,
     @Nullable JobId retryOf,
-    @Nullable JobOptions overrides) {
+    @Nullable JobOptions overrides,
+    @Nullable Boolean ownDelivery,
+    @Nullable Set<Declaration.Change> declarable) {
   /** The longest timeout that a client may request, which is also the default timeout of a job. */
   public static final Duration MAX_TIMEOUT = Duration.ofDays(365);
 
@@ -101,6 +108,10 @@ public record JobOptions(
     after = after == null || after.isEmpty() ? null : after.stream().distinct().toList();
     afterAny =
         afterAny == null || afterAny.isEmpty() ? null : afterAny.stream().distinct().toList();
+    declarable =
+        declarable == null || declarable.isEmpty()
+            ? null
+            : Collections.unmodifiableSet(EnumSet.copyOf(declarable));
   }
 
   /**
@@ -141,6 +152,18 @@ public record JobOptions(
         .requirements(Requirements.NONE)
         .priority(Priority.NORMAL)
         .workers(Set.of());
+  }
+
+  /** Returns a builder with the defaults, and with the delivery that a client has named, if any. */
+  public static JobOptionsBuilder withDelivery(@Nullable Delivery named) {
+    return named == null
+        ? builder()
+        : builder().delivery(named).ownDelivery(named == Delivery.AT_LEAST_ONCE ? true : null);
+  }
+
+  /** Returns the delivery that the client has named, or null if it has left that open. */
+  public @Nullable Delivery namedDelivery() {
+    return delivery == Delivery.AT_LEAST_ONCE && ownDelivery == null ? null : delivery;
   }
 
   /** Returns a builder initialized with these options. */

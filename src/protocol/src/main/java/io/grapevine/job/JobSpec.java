@@ -55,6 +55,13 @@ public record JobSpec(
     return options.isScheduled() || options.retryOf() != null || isBatch();
   }
 
+  /** Returns the job as it runs on a worker that has made this declaration, if any. */
+  public JobSpec under(@Nullable Declaration declared) {
+    return declared == null
+        ? this
+        : new JobSpec(id, type, payload, declared.applyTo(options), parent, client);
+  }
+
   /** Returns a copy with the given id. */
   public JobSpec withId(JobId other) {
     return new JobSpec(other, type, payload, options, parent, client);

@@ -7,6 +7,8 @@ import static io.grapevine.job.OptionRules.InRetry.CHANGEABLE;
 import static io.grapevine.job.OptionRules.InRetry.DROPPED;
 import static io.grapevine.job.OptionRules.InRetry.KEPT;
 
+import io.grapevine.job.Declaration.Change;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -72,7 +74,9 @@ public final class OptionRules {
           // too large to use.
           rule(JobOptions::trace, JobOptionsBuilder::trace, DROPPED, PARENT),
           rule(JobOptions::retryOf, JobOptionsBuilder::retryOf, DROPPED),
-          rule(JobOptions::overrides, JobOptionsBuilder::overrides, KEPT, PARENT, BATCH));
+          rule(JobOptions::overrides, JobOptionsBuilder::overrides, KEPT, PARENT, BATCH),
+          rule(JobOptions::ownDelivery, JobOptionsBuilder::ownDelivery, KEPT, LIST, BATCH),
+          rule(JobOptions::declarable, JobOptionsBuilder::declarable, KEPT, BATCH));
 
   private record Rule<T extends @Nullable Object>(
       Function<JobOptions, T> getter,
@@ -100,9 +104,64 @@ public final class OptionRules {
 
   /** Fills in each option that is not set. */
   public static JobOptions withDefaults(JobOptions own, JobOptions defaults) {
-    return defaults.equals(JobOptions.DEFAULTS)
-        ? own
-        : merge(rule -> rule.isSetIn(own) ? own : defaults);
+    if (defaults.equals(JobOptions.DEFAULTS)) {
+      return own;
+    }
+    JobOptions merged = merge(rule -> rule.isSetIn(own) ? own : defaults);
+    return own.ownDelivery() == null ? merged : merged.toBuilder().delivery(own.delivery()).build();
+  }
+
+  /**
+   * Fills in the defaults of the job's queue or of the requester's own handler. A worker's {@link
+   * Declaration} can then only lower the number of attempts.
+   */
+  public static JobOptions withSpecificDefaults(JobOptions own, JobOptions defaults) {
+    Set<Change> declarable = declarable(own);
+    if (own.maxAttempts() == null && defaults.maxAttempts() != null) {
+      declarable.add(Change.FEWER_ATTEMPTS);
+    }
+    // A retry or an item can inherit these as unset and declarable.
+    if (own.backoff() == null && defaults.backoff() != null) {
+      declarable.remove(Change.BACKOFF);
+    }
+    if (own.attemptTimeout() == null && defaults.attemptTimeout() != null) {
+      declarable.remove(Change.ATTEMPT_TIMEOUT);
+    }
+    return withDefaults(own, defaults).toBuilder().declarable(declarable).build();
+  }
+
+  /**
+   * Marks the options that are still unset as declarable. Call this before filling in general
+   * defaults.
+   */
+  public static JobOptions withUnsetDeclarable(JobOptions options) {
+    Set<Change> declarable = declarable(options);
+    declarable.addAll(EnumSet.complementOf(changesOfSet(options)));
+    if (options.maxAttempts() == null) {
+      declarable.remove(Change.FEWER_ATTEMPTS);
+    }
+    return options.toBuilder().declarable(declarable).build();
+  }
+
+  private static Set<Change> declarable(JobOptions options) {
+    Set<Change> declarable = EnumSet.noneOf(Change.class);
+    declarable.addAll(Objects.requireNonNullElse(options.declarable(), Set.of()));
+    return declarable;
+  }
+
+  /** Returns the changes that concern the options which are set. */
+  private static EnumSet<Change> changesOfSet(JobOptions options) {
+    EnumSet<Change> changes = EnumSet.noneOf(Change.class);
+    if (options.maxAttempts() != null) {
+      changes.addAll(Set.of(Change.MAX_ATTEMPTS, Change.FEWER_ATTEMPTS));
+    }
+    if (options.backoff() != null) {
+      changes.add(Change.BACKOFF);
+    }
+    if (options.attemptTimeout() != null) {
+      changes.add(Change.ATTEMPT_TIMEOUT);
+    }
+    return changes;
   }
 
   /** Whether a handler may give a child these options. */
@@ -130,12 +189,20 @@ public final class OptionRules {
         : withOverrides(kept.toBuilder().overrides(overrides).build());
   }
 
-  /** Applies the job's {@linkplain JobOptions#overrides overrides}, if it has any. */
+  /**
+   * Applies the job's {@linkplain JobOptions#overrides overrides}, if it has any. They count as its
+   * own options.
+   */
   public static JobOptions withOverrides(JobOptions options) {
     JobOptions overrides = options.overrides();
-    return overrides == null
-        ? options
-        : merge(rule -> rule.isSetIn(overrides) ? overrides : options);
+    if (overrides == null) {
+      return options;
+    }
+    Set<Change> declarable = declarable(options);
+    declarable.removeAll(changesOfSet(overrides));
+    return merge(rule -> rule.isSetIn(overrides) ? overrides : options).toBuilder()
+        .declarable(declarable)
+        .build();
   }
 
   private static JobOptions merge(Function<Rule<?>, JobOptions> source) {

@@ -87,7 +87,7 @@ public record Outcome(
                     + " the job again."
                 : "The job failed because of a bug in Grapevine. Search this peer's log for the job"
                     + " id to find the cause.",
-            job.spec().options().delivery() == Delivery.AT_LEAST_ONCE));
+            job.currentOptions().delivery() == Delivery.AT_LEAST_ONCE));
   }
 
   /** The outcome of a job that has failed without a receipt. */

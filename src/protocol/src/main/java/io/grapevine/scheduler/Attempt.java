@@ -7,8 +7,10 @@ import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.AwardToken;
 import io.grapevine.job.Contact;
+import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobSpec;
 import io.grapevine.job.Receipt;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
@@ -23,6 +25,9 @@ final class Attempt {
   final AttemptId id;
   final PeerId worker;
   final Slot slot;
+
+  /** The job with the options that the worker has declared for this attempt. */
+  final JobSpec job;
 
   /**
    * The requester that made the award. After a take-over, this differs from the current requester.
@@ -141,7 +146,8 @@ final class Attempt {
     OVER
   }
 
-  Attempt(JobEvent.Awarded award, PeerId awardedBy, PeerId self) {
+  Attempt(JobSpec job, JobEvent.Awarded award, PeerId awardedBy, PeerId self) {
+    this.job = job.under(award.slot().declared());
     this.id = award.attempt();
     this.worker = award.worker();
     this.slot = new Slot(award.reservation(), award.slot());
@@ -151,6 +157,10 @@ final class Attempt {
     this.awardedAt = award.at();
     this.isHeld = award.held();
     this.mayWait = isHeld;
+  }
+
+  boolean isAtMostOnce() {
+    return job.options().delivery() == Delivery.AT_MOST_ONCE;
   }
 
   boolean isOpen() {

@@ -2,6 +2,8 @@ package io.grapevine.scheduler;
 
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.Delivery;
+import io.grapevine.job.JobSpec;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -23,17 +25,28 @@ final class AttemptBudget {
    */
   static final int MAX_UNCHARGED = 500;
 
-  private final int maxStarts;
-  private final boolean forgivesStops;
+  private final JobSpec submitted;
   private final List<Attempt> attempts = new ArrayList<>();
 
+  AttemptBudget(JobSpec submitted) {
+    this.submitted = submitted;
+  }
+
   /**
-   * @param forgivesStops whether to exclude attempts that a worker handed back, for example to shut
-   *     down, from the count
+   * Returns the job with the options in force. They include the declaration of the latest attempt
+   * that is open or has started, so a worker that merely declines the job does not change them.
    */
-  AttemptBudget(int maxStarts, boolean forgivesStops) {
-    this.forgivesStops = forgivesStops;
-    this.maxStarts = maxStarts;
+  JobSpec job() {
+    for (Attempt attempt : attempts.reversed()) {
+      if (attempt.isOpen() || attempt.startedAt != null) {
+        return attempt.job;
+      }
+    }
+    return submitted;
+  }
+
+  boolean isAtMostOnce() {
+    return job().options().delivery() == Delivery.AT_MOST_ONCE;
   }
 
   /** All attempts, the oldest first. The caller adds new ones. */
@@ -72,10 +85,14 @@ final class AttemptBudget {
     return (int) charged().count();
   }
 
+  /**
+   * An attempt that a worker has handed back, for example to shut down, counts only if it must not
+   * be repeated.
+   */
   private Stream<Attempt> charged() {
     return attempts.stream()
         .filter(Attempt::isCharged)
-        .filter(each -> !forgivesStops || each.end != AttemptEnd.HANDED_BACK);
+        .filter(each -> each.isAtMostOnce() || each.end != AttemptEnd.HANDED_BACK);
   }
 
   /**
@@ -83,7 +100,7 @@ final class AttemptBudget {
    * worker.
    */
   Optional<PeerId> onlyWorkerBeforeLastStart() {
-    if (attempts.isEmpty() || starts() != maxStarts - 1) {
+    if (attempts.isEmpty() || starts() != job().maxAttempts() - 1) {
       return Optional.empty();
     }
     List<PeerId> workers = charged().map(each -> each.worker).distinct().toList();
@@ -109,11 +126,12 @@ final class AttemptBudget {
    * even if it is unconfirmed.
    */
   boolean hasSpareStart() {
-    return starts() + (has(each -> each.isOpen() && each.startedAt == null) ? 1 : 0) < maxStarts;
+    return starts() + (has(each -> each.isOpen() && each.startedAt == null) ? 1 : 0)
+        < job().maxAttempts();
   }
 
   boolean isUsedUp() {
-    return starts() >= maxStarts || attempts.size() - starts() >= MAX_UNCHARGED;
+    return starts() >= job().maxAttempts() || attempts.size() - starts() >= MAX_UNCHARGED;
   }
 
   /** The number that the handler of an attempt sees; see {@link io.grapevine.job.Job.Attempt}. */

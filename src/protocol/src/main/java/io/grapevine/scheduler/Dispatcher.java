@@ -173,7 +173,8 @@ final class Dispatcher {
     }
 
     SlotOrigin wonBy(Bid bid, Instant now) {
-      return new SlotOrigin(new OfferAnswer(bid.offer(), now, bid.slots()), at, recipients, false);
+      return new SlotOrigin(
+          new OfferAnswer(bid.offer(), now, bid.slots()), at, recipients, false, bid.declared());
     }
   }
 
@@ -587,7 +588,7 @@ final class Dispatcher {
     WorkerRegistry registry = registry(Kind.of(job.spec()));
     boolean isFree = worker.free(now) > 0;
     // Jobs that the worker already holds may take a slot that appears to be free.
-    boolean isHeld = !isFree || (mayBeHeld(job) && worker.isCrowded(job.spec()));
+    boolean mayWait = mayBeHeld(job) && worker.isCrowded(job.spec());
     List<ScoredBid> bids =
         isFree
             ? bids(job, registry, worker, now)
@@ -608,7 +609,7 @@ final class Dispatcher {
               token,
               slot.origin(),
               bids,
-              isHeld,
+              !isFree || (mayWait && slot.mayHold(job.spec())),
               worker.maxPayloadSize(),
               choice.reason()));
     }

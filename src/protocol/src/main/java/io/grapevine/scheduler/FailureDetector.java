@@ -7,7 +7,6 @@ import static java.util.Objects.requireNonNullElse;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AwardCredential;
 import io.grapevine.job.Contact;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
 import io.grapevine.libp2p.peer.PeerId;
@@ -133,13 +132,13 @@ final class FailureDetector {
    */
   void dial(Attempt attempt, int waiting) {
     attempt.dueAt = min(answerDue(attempt), expiry(attempt));
-    Duration limit = spec.options().attemptTimeout();
+    Duration limit = attempt.job.options().attemptTimeout();
     Duration timeLeft = max(Duration.between(now(), deadline.get()), MIN_WORK_TIME);
     // The worker enforces this limit itself, even if no message reaches it.
     Duration workTime = limit == null ? timeLeft : min(limit, timeLeft);
     var award =
         new SchedulerEffect.Dial(
-            spec,
+            attempt.job,
             attempt.id,
             attempt.worker,
             attempt.slot.reservation(),
@@ -275,7 +274,7 @@ final class FailureDetector {
   }
 
   private Instant timeoutOf(Attempt attempt) {
-    Duration limit = spec.options().attemptTimeout();
+    Duration limit = attempt.job.options().attemptTimeout();
     Instant start = requireNonNullElse(attempt.startedAt, attempt.awardedAt);
     if (attempt.isHeld || spec.payload().hasBlobs()) {
       // The job may have been waiting for a slot or for its payload until the worker's last
@@ -454,13 +453,9 @@ final class FailureDetector {
     attempt.isSearched = true;
     attempt.reconnects = 0;
     Instant usual = min(atMostIn(silenceTimeout(attempt)), timeoutOf(attempt));
-    Instant until = isAtMostOnce() ? max(usual, atMostIn(MAX_SEARCH)) : usual;
+    Instant until = attempts.isAtMostOnce() ? max(usual, atMostIn(MAX_SEARCH)) : usual;
     attempt.lost(max(until, attempt.searchEnd), AttemptEnd.CONNECTION_LOST, cause);
     return dialAgain(attempt);
-  }
-
-  private boolean isAtMostOnce() {
-    return spec.options().delivery() == Delivery.AT_MOST_ONCE;
   }
 
   private Instant now() {

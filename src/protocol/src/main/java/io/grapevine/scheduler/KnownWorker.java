@@ -303,7 +303,8 @@ final class KnownWorker {
   int holds(JobSpec job) {
     long size = job.payload().size();
     boolean isTight = size > Bytes.MAX_PIECE && maxPayloadSize / size <= running.size();
-    return isTight ? 0 : credit.remaining(running.size(), size);
+    int remaining = isTight ? 0 : credit.remaining(running.size(), size);
+    return remaining > 0 && credit.slot().mayHold(job) ? remaining : 0;
   }
 
   /** Whether this job may have to wait at the worker, even if a slot appears to be free. */

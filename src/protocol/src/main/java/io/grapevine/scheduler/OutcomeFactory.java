@@ -6,7 +6,6 @@ import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.joining;
 import static java.util.stream.Collectors.toList;
 
-import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobSpec;
@@ -82,7 +81,7 @@ final class OutcomeFactory {
    * started.
    */
   private boolean mayRunAgain() {
-    return spec.options().delivery() == Delivery.AT_LEAST_ONCE || attempts.starts() == 0;
+    return !attempts.isAtMostOnce() || attempts.starts() == 0;
   }
 
   /** Creates the outcome of a job that has used up its attempts. */

@@ -26,8 +26,8 @@ import java.util.stream.Collectors;
  * another one takes over immediately. After failures at two workers the problem probably lies
  * elsewhere, and all workers back off.
  *
- * <p>If the client has set a {@link io.grapevine.job.BackoffPolicy}, that policy applies instead,
- * and this class only tracks the backoffs that individual workers requested.
+ * <p>If the client or the worker has set a {@link io.grapevine.job.BackoffPolicy}, that policy
+ * applies instead, and this class only tracks the backoffs that individual workers requested.
  */
 final class RetryBackoff {
   /** A backoff end time that permanently excludes a worker that cannot do the job. */
@@ -56,18 +56,14 @@ final class RetryBackoff {
   /** The total backoff time so far for each worker that has declined. */
   private final Map<PeerId, Duration> declinedFor = new LinkedHashMap<>();
 
-  private final boolean hasOwnBackoff;
   private int failures;
   private int declines;
   private Instant commonEnd = Instant.MIN;
   private Instant limitedSince = Instant.MAX;
 
-  RetryBackoff(boolean hasOwnBackoff) {
-    this.hasOwnBackoff = hasOwnBackoff;
-  }
-
-  /** Records that the work failed on a worker, and starts the backoff. */
-  void failed(PeerId worker, Failure failure, Instant now, Duration timeLeft) {
+  /** Records that the work of an attempt has failed, and starts the backoff. */
+  void failed(Attempt attempt, Failure failure, Instant now, Duration timeLeft) {
+    PeerId worker = attempt.worker;
     if (failure.schema() != null || failure.code() == FailureCode.PAYLOAD_UNREADABLE) {
       declined(worker, now, timeLeft);
       return;
@@ -76,6 +72,7 @@ final class RetryBackoff {
       limited(worker, failure, now, timeLeft);
       return;
     }
+    boolean hasOwnBackoff = attempt.job.options().backoff() != null;
     Duration backoff = hasOwnBackoff ? Duration.ZERO : RetryDelay.after(++failures, timeLeft);
     Duration requested = failure.retryAfter();
     Instant end = now.plus(requested == null ? backoff : max(backoff, requested));

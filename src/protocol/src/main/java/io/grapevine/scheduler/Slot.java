@@ -1,5 +1,6 @@
 package io.grapevine.scheduler;
 
+import io.grapevine.job.JobSpec;
 import io.grapevine.job.selection.ReservationId;
 import io.grapevine.job.selection.SlotOrigin;
 
@@ -10,4 +11,9 @@ import io.grapevine.job.selection.SlotOrigin;
  * @param origin the offer and the bid that obtained the slot, which are recorded in the history of
  *     each job that uses it
  */
-record Slot(ReservationId reservation, SlotOrigin origin) {}
+record Slot(ReservationId reservation, SlotOrigin origin) {
+  /** Whether the worker may hold the job for this slot, given the options that it has declared. */
+  boolean mayHold(JobSpec job) {
+    return JobAttempts.mayBeHeld(job.under(origin.declared()));
+  }
+}

@@ -3,7 +3,6 @@ package io.grapevine.scheduler;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Outcome;
@@ -124,11 +123,16 @@ final class WriteAhead {
       return;
     }
     long write = write(event, null);
-    if (event instanceof JobEvent.Awarded
-        || (event instanceof JobEvent.AttemptStarted
-            && spec.options().delivery() == Delivery.AT_MOST_ONCE)) {
+    if (event instanceof JobEvent.Awarded) {
       latestAward = write;
     }
+  }
+
+  /**
+   * Writes the start of an at-most-once attempt, which must be durable before its payload is sent.
+   */
+  void recordOnlyStart(JobEvent.AttemptStarted start) {
+    latestAward = write(start, null);
   }
 
   /**

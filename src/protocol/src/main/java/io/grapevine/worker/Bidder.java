@@ -499,7 +499,8 @@ final class Bidder {
             context.maxPayloadSize(demand.requester()),
             load(demand),
             runTime(demand),
-            attributes(demand.readiness));
+            attributes(demand.readiness),
+            config.declarations().get(demand.offer.type()));
     context.emit(new WorkerEffect.SendBid(demand.requester(), bid));
   }
 

@@ -1,8 +1,10 @@
 package io.grapevine.worker;
 
+import io.grapevine.job.Declaration;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.selection.Attributes;
 import java.time.Duration;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -21,6 +23,7 @@ import java.util.TreeMap;
  * @param attributes the attributes that clients can require
  * @param maxResultsDisk the maximum total size in bytes of unacknowledged results on disk,
  *     excluding their files; the oldest are removed first
+ * @param declarations the declared options of those work types that have any
  */
 public record WorkerConfig(
     int processors,
@@ -31,9 +34,11 @@ public record WorkerConfig(
     Duration resultRetention,
     int maxResults,
     Attributes attributes,
-    long maxResultsDisk) {
+    long maxResultsDisk,
+    Map<WorkType, Declaration> declarations) {
 
   public WorkerConfig {
     concurrency = new TreeMap<>(concurrency);
+    declarations = Map.copyOf(declarations);
   }
 }

@@ -47,6 +47,8 @@ class OptionRulesTest {
                   .orElseThrow())
           .retryOf(JOB)
           .overrides(JobOptions.builder().maxAttempts(2).build())
+          .ownDelivery(true)
+          .declarable(Set.of(Declaration.Change.BACKOFF))
           .build();
 
   @Test

@@ -4,6 +4,7 @@ import static io.grapevine.testing.JobSamples.job;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.Concurrency;
+import io.grapevine.job.Declaration;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
@@ -23,6 +24,7 @@ import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -165,6 +167,18 @@ class CreditTest {
             options.requirements(
                 new Requirements(
                     List.of(), List.of(new Requirement("name", Comparison.EQUALS, "attic")))));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void workerThatDeclaresOneRunHoldsNothing(boolean isAtMostOnce) {
+    fixture
+        .worker(1, 1, SHORT)
+        .declaring(new Declaration(isAtMostOnce ? null : 1, null, null, isAtMostOnce));
+    submit(1, 30, options -> options.declarable(Set.of(Declaration.Change.MAX_ATTEMPTS)));
+    fixture.run(SECOND);
+    assertThat(fixture.succeeded()).isEqualTo(30);
+    assertThat(heldJobs()).isEmpty();
   }
 
   @Test

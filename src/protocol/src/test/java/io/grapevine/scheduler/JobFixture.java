@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.fail;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.AwardToken;
 import io.grapevine.job.Content;
+import io.grapevine.job.Declaration;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
@@ -24,6 +25,7 @@ import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
 import io.grapevine.job.message.DeclineReason;
 import io.grapevine.job.selection.ChoiceReason;
+import io.grapevine.job.selection.SlotOrigin;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.scheduler.queue.JobQueue;
 import io.grapevine.testing.JobSamples;
@@ -128,12 +130,20 @@ final class JobFixture {
 
   /** This worker has a free slot, and gets the job. */
   JobFixture award(int worker) {
+    return award(worker, null);
+  }
+
+  JobFixture award(int worker, @Nullable Declaration declared) {
     assertThat(wantsSlot()).as("the job wants a slot").isTrue();
     assertThat(attempts.mayStartAt(new KnownWorker(peer(worker), new Reliability()), now))
         .as("worker %d may try", worker)
         .isTrue();
     KnownWorker known = registry.worker(peer(worker));
-    known.received(SchedulerFixture.bid(1, worker, 1), JobSamples.SLOT_ORIGIN, now);
+    SlotOrigin plain = JobSamples.SLOT_ORIGIN;
+    known.received(
+        SchedulerFixture.bid(1, worker, 1),
+        new SlotOrigin(plain.bid(), plain.offeredAt(), plain.recipients(), false, declared),
+        now);
     return grant(known);
   }
 

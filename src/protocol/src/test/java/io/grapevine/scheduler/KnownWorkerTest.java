@@ -73,7 +73,8 @@ class KnownWorkerTest {
         1,
         new Load(inUse, 2, 4, 0, 0),
         null,
-        Attributes.NONE);
+        Attributes.NONE,
+        null);
   }
 
   @Test

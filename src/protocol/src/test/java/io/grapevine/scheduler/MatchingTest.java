@@ -290,7 +290,8 @@ class MatchingTest {
             1 << 20,
             idle,
             moment,
-            Attributes.NONE);
+            Attributes.NONE,
+            null);
     registry.worker(peer(1)).received(useless, JobSamples.SLOT_ORIGIN, now);
     worker(2, 1, Duration.ofSeconds(1));
     assertThat(choose(1)).contains(2);
@@ -391,7 +392,12 @@ class MatchingTest {
             List.of(),
             false,
             null);
-    Attempt attempt = new Attempt(award, SchedulerFixture.SELF, SchedulerFixture.SELF);
+    Attempt attempt =
+        new Attempt(
+            JobSamples.spec(1, 3, Delivery.AT_LEAST_ONCE),
+            award,
+            SchedulerFixture.SELF,
+            SchedulerFixture.SELF);
     registry.started(peer(worker), token, now);
     registry.worker(peer(worker)).sent(token);
     return attempt;
@@ -424,7 +430,8 @@ class MatchingTest {
                 plain.maxPayloadSize(),
                 plain.load(),
                 runTime,
-                attributes),
+                attributes,
+                null),
             JobSamples.SLOT_ORIGIN,
             now);
   }

@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
+import io.grapevine.job.Declaration;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.JobEvent;
@@ -120,6 +121,7 @@ final class SchedulerFixture {
     private Duration bidTime = LATENCY;
     private long maxPayloadSize = MAX_PAYLOAD_SIZE;
     private Attributes attributes = Attributes.NONE;
+    private @Nullable Declaration declared;
     private boolean isGone;
     private boolean isStalled;
     private boolean isDeclining;
@@ -130,6 +132,11 @@ final class SchedulerFixture {
       this.number = number;
       this.slots = slots;
       this.runTime = runTime;
+    }
+
+    Machine declaring(Declaration options) {
+      declared = options;
+      return this;
     }
 
     /** The worker ignores the offers of other types. */
@@ -198,7 +205,7 @@ final class SchedulerFixture {
   }
 
   static Bid bid(long offer, int worker, int slots, Load load) {
-    return bid(offer, worker, slots, null, load, MAX_PAYLOAD_SIZE, Attributes.NONE);
+    return bid(offer, worker, slots, null, load, MAX_PAYLOAD_SIZE, Attributes.NONE, null);
   }
 
   private static Bid bid(
@@ -208,7 +215,8 @@ final class SchedulerFixture {
       @Nullable Integer inUse,
       Load load,
       long maxPayloadSize,
-      Attributes attributes) {
+      Attributes attributes,
+      @Nullable Declaration declared) {
     return new Bid(
         offer,
         peer(worker),
@@ -219,7 +227,8 @@ final class SchedulerFixture {
         maxPayloadSize,
         load,
         null,
-        attributes);
+        attributes,
+        declared);
   }
 
   static int number(PeerId worker) {
@@ -424,7 +433,8 @@ final class SchedulerFixture {
                   machine.reportsUse ? machine.used : null,
                   load,
                   machine.maxPayloadSize,
-                  machine.attributes)));
+                  machine.attributes,
+                  machine.declared)));
     } else {
       Refusal busy = new Refusal(offer.id(), peer(machine.number), RefusalReason.BUSY, "");
       handle(new SchedulerEvent.RefusalReceived(busy));

@@ -74,7 +74,8 @@ class SchedulerTest {
                 64 << 10,
                 any.load(),
                 null,
-                Attributes.NONE)));
+                Attributes.NONE,
+                null)));
     fixture.run(Duration.ofMillis(1));
     assertThat(fixture.awards).containsExactly("2 at 1");
   }

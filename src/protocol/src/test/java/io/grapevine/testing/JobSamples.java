@@ -46,7 +46,7 @@ public final class JobSamples {
 
   /** A bid of one slot for offer 1, which went to three peers. */
   public static final SlotOrigin SLOT_ORIGIN =
-      new SlotOrigin(new OfferAnswer(1, START, 1), START, 3, false);
+      new SlotOrigin(new OfferAnswer(1, START, 1), START, 3, false, null);
 
   /** One minute and three attempts. */
   public static final JobOptions OPTIONS =

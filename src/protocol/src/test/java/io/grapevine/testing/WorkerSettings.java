@@ -73,6 +73,7 @@ public final class WorkerSettings {
         resultRetention,
         maxResults,
         attributes,
-        maxResultsDisk);
+        maxResultsDisk,
+        Map.of());
   }
 }

@@ -138,11 +138,7 @@ final class PeerFactory {
     enabledTypes()
         .forEach(
             it ->
-                OptionWarnings.log(
-                    catalog.handler(it.type()).orElseThrow(),
-                    isRequester(),
-                    !network.bootstrap().isEmpty() || (isEmbedded && !membership.isInstance()),
-                    jobs));
+                OptionWarnings.log(catalog.handler(it.type()).orElseThrow(), isRequester(), jobs));
     membership.useOutsideAddresses(
         network.outsideAddresses().isEmpty() ? network.announce() : network.outsideAddresses());
     List<Multiaddr> bootstrap =
@@ -186,7 +182,8 @@ final class PeerFactory {
     WorkerConfig work =
         worker.toConfig(
             names.own(),
-            roles.contains(Role.WORKER) ? offerableTypes() : Collections.emptySortedMap());
+            roles.contains(Role.WORKER) ? offerableTypes() : Collections.emptySortedMap(),
+            catalog::defaults);
     names.heardAttributes(identity.peerId(), work.attributes());
     SqlBackend backend = openBackend(persistence, names);
     boolean keepsLedger = roles.contains(Role.REQUESTER);

@@ -93,7 +93,8 @@ record ClockShift(Duration by) {
   }
 
   private SlotOrigin shift(SlotOrigin it) {
-    return new SlotOrigin(shift(it.bid()), shift(it.offeredAt()), it.recipients(), it.reused());
+    return new SlotOrigin(
+        shift(it.bid()), shift(it.offeredAt()), it.recipients(), it.reused(), it.declared());
   }
 
   private OfferAnswer shift(OfferAnswer it) {

@@ -14,7 +14,6 @@ import io.grapevine.coordination.store.JobReader;
 import io.grapevine.coordination.tree.Child;
 import io.grapevine.coordination.tree.ChildList;
 import io.grapevine.coordination.tree.JobTrees;
-import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.Concurrency;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
@@ -294,22 +293,19 @@ final class RequestRules {
                     ? null
                     : Math.min(wanted.maxAttempts(), config.maxAttempts()))
             .backoff(
-                wanted.backoff() == null
-                    ? null
-                    : new BackoffPolicy(
-                        min(wanted.backoff().initial(), JobOptions.MAX_TIMEOUT),
-                        min(wanted.backoff().max(), JobOptions.MAX_TIMEOUT)))
+                wanted.backoff() == null ? null : wanted.backoff().atMost(JobOptions.MAX_TIMEOUT))
             .build();
-    return request.withOptions(OptionRules.withDefaults(request.options(), defaults));
+    return request.withOptions(OptionRules.withSpecificDefaults(request.options(), defaults));
   }
 
   /**
    * Builds the job for a valid request, adding defaults and the requirements that its payload
    * implies.
    */
-  JobSpec spec(JobRequest given, JobId id) {
-    JobRequest request = given.completed();
-    JobOptions asked = request.options();
+  JobSpec spec(JobRequest request, JobId id) {
+    JobOptions asked =
+        OptionRules.withDefaults(
+            OptionRules.withUnsetDeclarable(request.options()), request.defaults());
     Content payload = request.payload();
     boolean isBatch = request.isBatch();
     List<Requirement> hard = new ArrayList<>(asked.requirements().hard());
@@ -366,7 +362,10 @@ final class RequestRules {
         if (index == JobTrees.MAX_JOBS) {
           return outOfRange("items", "must be at most " + index);
         }
-        if (!item.equals(new Child(batch.type(), item.payload(), JobOptions.DEFAULTS))) {
+        // An item may spell out the default delivery. It gets the batch's in any case.
+        JobOptions plain =
+            JobOptions.DEFAULTS.toBuilder().ownDelivery(item.options().ownDelivery()).build();
+        if (!item.equals(new Child(batch.type(), item.payload(), plain))) {
           errors.add(
               new PayloadError(
                   "/" + index, "must not set its own type or options; set them on the batch"));

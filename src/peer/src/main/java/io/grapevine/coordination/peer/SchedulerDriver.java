@@ -26,6 +26,7 @@ import io.grapevine.job.Outcome;
 import io.grapevine.job.Quarantine;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.data.DamagedDataException;
+import io.grapevine.job.message.Bid;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.ReconnectPolicy;
 import io.grapevine.scheduler.Scheduler;
@@ -96,6 +97,7 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
   private final Scheduler scheduler;
   private final SchedulerConfig config;
   private final JobStore store;
+  private final int maxAttempts;
   private final HistoryWriter writer;
 
   private final JobNetwork network;
@@ -137,6 +139,7 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
     this.network = components.network();
     this.clock = components.clock();
     CoordinationConfig bounds = components.bounds();
+    this.maxAttempts = bounds.maxAttempts();
     this.config =
         new SchedulerConfig(
             network.self(),
@@ -378,11 +381,13 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
 
   /** Handles an event. Must be called on the loop thread. */
   void handle(SchedulerEvent event) {
-    if (event instanceof SchedulerEvent.BidReceived) {
-      listeners.notifyEach(CoordinationListener::bidReceived);
-    }
     checkForStall();
-    next.add(event);
+    if (event instanceof SchedulerEvent.BidReceived(Bid bid)) {
+      listeners.notifyEach(CoordinationListener::bidReceived);
+      next.add(new SchedulerEvent.BidReceived(bid.within(maxAttempts)));
+    } else {
+      next.add(event);
+    }
     if (running) {
       return;
     }

@@ -281,12 +281,11 @@ public final class ChildList {
 
   private static JobOptions options(Line entry) {
     JobOptionsBuilder options =
-        JobOptions.builder()
+        JobOptions.withDelivery(entry.delivery())
             .timeout(duration(entry.timeout()))
             .attemptTimeout(duration(entry.attemptTimeout()))
             .delay(duration(entry.delay()))
-            .maxAttempts(entry.maxAttempts())
-            .delivery(Objects.requireNonNullElse(entry.delivery(), Delivery.AT_LEAST_ONCE));
+            .maxAttempts(entry.maxAttempts());
     if (entry.backoff() != null) {
       Duration initial = DurationText.parse(entry.backoff().initial());
       options.backoff(BackoffPolicy.of(initial, duration(entry.backoff().max())));
@@ -360,7 +359,7 @@ public final class ChildList {
                 backoff == null
                     ? null
                     : new Backoff(backoff.initial().toString(), backoff.max().toString()),
-                options.delivery(),
+                options.namedDelivery(),
                 needs.isEmpty() ? null : new Needs(needs(needs.hard()), needs(needs.soft())))));
     list.write('\n');
     list.writeBytes(body.array());

@@ -1,10 +1,17 @@
 package io.grapevine.network.wire;
 
+import static java.util.Objects.requireNonNullElse;
+
+import io.grapevine.job.BackoffPolicy;
+import io.grapevine.job.Declaration;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.message.Bid;
 import io.grapevine.job.selection.ReservationId;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** Encodes and decodes the frames of a bid stream. */
 public final class BidCodec {
@@ -45,6 +52,9 @@ public final class BidCodec {
     if (bid.inUse() != null) {
       encoded.setInUse(bid.inUse());
     }
+    if (bid.declared() != null) {
+      encoded.setDeclared(encode(bid.declared()));
+    }
     return encoded
         .setOfferId(bid.offer())
         .setReservation(bid.reservation().value())
@@ -72,7 +82,36 @@ public final class BidCodec {
                 WireFields.size(bid.getMaxPayloadSize()),
                 WireFields.load(bid.getLoad()),
                 bid.hasRunTimeMs() ? WireFields.duration(bid.getRunTimeMs(), 0) : null,
-                WireFields.attributes(bid.getAttributesList())));
+                WireFields.attributes(bid.getAttributesList()),
+                bid.hasDeclared() ? decode(bid.getDeclared()) : null));
+  }
+
+  private static io.grapevine.network.wire.Declaration encode(Declaration declared) {
+    BackoffPolicy backoff = declared.backoff();
+    return io.grapevine.network.wire.Declaration.newBuilder()
+        .setMaxAttempts(requireNonNullElse(declared.maxAttempts(), 0))
+        .setBackoffInitialMs(millis(backoff == null ? null : backoff.initial()))
+        .setBackoffMaxMs(millis(backoff == null ? null : backoff.max()))
+        .setAttemptTimeoutMs(millis(declared.attemptTimeout()))
+        .setAtMostOnce(declared.atMostOnce())
+        .build();
+  }
+
+  /** Declared durations may exceed the limit of other durations, since the requester caps them. */
+  private static long millis(@Nullable Duration declared) {
+    return declared == null ? 0 : Math.max(1, TimeUnit.MILLISECONDS.convert(declared));
+  }
+
+  private static Declaration decode(io.grapevine.network.wire.Declaration declared) {
+    Duration initial = Duration.ofMillis(declared.getBackoffInitialMs());
+    Duration max = Duration.ofMillis(declared.getBackoffMaxMs());
+    return new Declaration(
+        declared.getMaxAttempts() == 0 ? null : declared.getMaxAttempts(),
+        initial.isZero() && max.isZero() ? null : new BackoffPolicy(initial, max),
+        declared.getAttemptTimeoutMs() == 0
+            ? null
+            : Duration.ofMillis(declared.getAttemptTimeoutMs()),
+        declared.getAtMostOnce());
   }
 
   private static io.grapevine.network.wire.Refusal encode(Refusal refusal) {

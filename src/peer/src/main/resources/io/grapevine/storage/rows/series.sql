@@ -17,7 +17,8 @@ SELECT job FROM ${schema}.fan_outs WHERE origin = (SELECT origin FROM ${schema}.
 
 -- name: at_most_once_success
 -- Searches below those parents of the series that are still dead and would start afresh. The submission is JSON, and
--- the pattern includes the start of the next option so that no label can match it. Usually there is no such parent. The
+-- the pattern includes the start of the next option so that no label can match it. A worker's declaration is in the
+-- history, and holds unless the job has its own delivery. Usually there is no such parent. The
 -- EXISTS then skips the recursion, for which PostgreSQL scans all children if most of them have the same parent.
 WITH RECURSIVE afresh AS MATERIALIZED (
   SELECT DISTINCT origin FROM ${schema}.fan_outs lost
@@ -28,5 +29,7 @@ below AS (
   SELECT job FROM afresh CROSS JOIN ${schema}.fan_outs WHERE fan_outs.origin ${equals afresh.origin}
   UNION SELECT children.job FROM below CROSS JOIN ${schema}.children WHERE parent ${equals below.job})
 SELECT job FROM below WHERE EXISTS (SELECT 1 FROM afresh) AND (SELECT outcome FROM ${schema}.jobs WHERE id = below.job) = 'SUCCEEDED'
-  AND (SELECT submission FROM ${schema}.submissions WHERE submissions.job = below.job) LIKE '%"delivery":"AT_MOST_ONCE","requirements":{%'
+  AND (SELECT submission LIKE '%"delivery":"AT_MOST_ONCE","requirements":{%'
+      OR (submission NOT LIKE '%"ownDelivery":true%' AND (SELECT history FROM ${schema}.jobs WHERE id = below.job) LIKE '%"atMostOnce":true%')
+    FROM ${schema}.submissions WHERE submissions.job = below.job)
 LIMIT 1

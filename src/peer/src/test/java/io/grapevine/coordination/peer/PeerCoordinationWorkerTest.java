@@ -376,7 +376,8 @@ class PeerCoordinationWorkerTest {
               1,
               new Load(0, 1, 1, 0, 0),
               null,
-              Attributes.of(Map.of("pool", pool)));
+              Attributes.of(Map.of("pool", pool)),
+              null);
       bench.tell(new SchedulerEvent.BidReceived(bid));
     }
 

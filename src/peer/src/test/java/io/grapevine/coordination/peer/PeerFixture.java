@@ -133,7 +133,8 @@ final class PeerFixture implements AutoCloseable {
             1 << 20,
             new Load(0, 1, 4, 0, 0),
             null,
-            Attributes.NONE);
+            Attributes.NONE,
+            null);
     tell(new SchedulerEvent.OfferPublished(offer, 1, 1));
     tell(new SchedulerEvent.BidReceived(bid));
   }

@@ -11,6 +11,8 @@ import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.queue.Queues;
 import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.Content;
+import io.grapevine.job.Declaration;
+import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -18,6 +20,7 @@ import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobOptionsBuilder;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.ListTypes;
+import io.grapevine.job.OptionRules;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Requirement;
@@ -37,9 +40,14 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.json.JsonMapper;
 
 class RequestRulesTest {
+  private static final Duration MINUTE = Duration.ofMinutes(1);
+  private static final Declaration REMOTE =
+      new Declaration(4, BackoffPolicy.of(Duration.ofSeconds(5), null), Duration.ofHours(2), true);
   private static final String ITEM = "{\"model\":\"%s\"}\n";
   private static final Requirement TINY = new Requirement("model", Comparison.EQUALS, "tiny");
   private static final Requirement NEAR = new Requirement("region", Comparison.EQUALS, "eu");
@@ -165,6 +173,86 @@ class RequestRulesTest {
     assertThat(request.options())
         .extracting(JobOptions::maxAttempts, JobOptions::attemptTimeout, JobOptions::backoff)
         .containsExactly(1, Duration.ofSeconds(2), backoff);
+  }
+
+  @Test
+  void remoteDeclarationReplacesGeneralDefaultsIncludingTheClients() {
+    JobOptions general =
+        JobOptions.builder().maxAttempts(10).backoff(BackoffPolicy.of(MINUTE, null)).build();
+    var request =
+        new JobRequest(
+            JobSamples.ECHO, JobSamples.content("x"), JobOptions.DEFAULTS, "", null, general);
+
+    assertThat(Declaration.of(underRemote(request))).isEqualTo(REMOTE);
+  }
+
+  @Test
+  void remoteDeclarationYieldsToTheOptionsOfTheJob() {
+    JobOptionsBuilder own =
+        JobOptions.withDelivery(Delivery.AT_LEAST_ONCE)
+            .maxAttempts(9)
+            .attemptTimeout(MINUTE)
+            .backoff(BackoffPolicy.of(MINUTE, null));
+
+    JobRequest request =
+        withDefaults(
+            own, JobOptions.builder().delivery(Delivery.AT_MOST_ONCE), Queues.Defaults.NONE);
+
+    assertThat(Declaration.of(underRemote(request))).isEqualTo(Declaration.of(own.build()));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"2, 2", "9, 4"})
+  void remoteDeclarationYieldsToTheQueueExceptForFewerAttemptsAndAtMostOnce(
+      int ofQueue, int expected) {
+    var queue = new Queues.Defaults(MINUTE, ofQueue, BackoffPolicy.of(MINUTE, null));
+
+    assertThat(
+            Declaration.of(
+                underRemote(withDefaults(JobOptions.builder(), JobOptions.builder(), queue))))
+        .isEqualTo(new Declaration(expected, queue.backoff(), MINUTE, true));
+  }
+
+  @Test
+  void remoteDeclarationHoldsForItemsAndRetriesUnlessARetryChangesTheOption() {
+    Content items = Content.of(ListTypes.ITEMS, "1\n".getBytes(UTF_8));
+    JobSpec batch =
+        admission.spec(
+            new JobRequest(JobSamples.ECHO, items, JobOptions.DEFAULTS, "", null),
+            JobSamples.job(1));
+    JobOptions item = OptionRules.forChild(JobOptions.DEFAULTS, batch);
+    JobOptions retry = OptionRules.forRetry(item, JobOptions.builder().maxAttempts(9).build());
+
+    assertThat(Declaration.of(underRemote(CoordinationSamples.request("x").withOptions(item))))
+        .isEqualTo(REMOTE);
+    assertThat(Declaration.of(underRemote(CoordinationSamples.request("x").withOptions(retry))))
+        .isEqualTo(new Declaration(9, REMOTE.backoff(), REMOTE.attemptTimeout(), true));
+  }
+
+  @Test
+  void localDeclarationOfAtMostOnceHoldsFromTheSubmission() {
+    JobRequest request =
+        withDefaults(
+            JobOptions.builder(),
+            JobOptions.builder().delivery(Delivery.AT_MOST_ONCE),
+            Queues.Defaults.NONE);
+
+    assertThat(request.options().delivery()).isEqualTo(Delivery.AT_MOST_ONCE);
+  }
+
+  @Test
+  void namingTheDefaultDeliveryDoesNotChangeTheFingerprint() {
+    JobRequest plain = CoordinationSamples.request("x").withOptions(JobOptions.DEFAULTS);
+
+    assertThat(
+            plain
+                .withOptions(JobOptions.withDelivery(Delivery.AT_LEAST_ONCE).build())
+                .fingerprint())
+        .isEqualTo(plain.fingerprint());
+  }
+
+  private JobOptions underRemote(JobRequest request) {
+    return admission.spec(request, JobSamples.job(2)).under(REMOTE).options();
   }
 
   /** The items of a batch and the retry of a job inherit these options, and are checked again. */

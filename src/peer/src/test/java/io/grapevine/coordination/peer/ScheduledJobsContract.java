@@ -1537,7 +1537,8 @@ abstract class ScheduledJobsContract {
                         1 << 20,
                         new Load(0, 16, 16, 0, 0),
                         null,
-                        Attributes.NONE)));
+                        Attributes.NONE,
+                        null)));
         case Dial dial -> List.of(new AttemptEvent.AwardConfirmed(dial.attempt()));
         default -> List.of();
       };

@@ -12,6 +12,7 @@ import io.grapevine.job.AttemptId;
 import io.grapevine.job.AwardCredential;
 import io.grapevine.job.AwardToken;
 import io.grapevine.job.Content;
+import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.FileEntry;
@@ -98,6 +99,8 @@ class ProtocolVectorsTest {
   private static final WorkType TYPE = new WorkType("echo");
   private static final Content PAYLOAD =
       Content.of("application/json", "{\"hello\":\"world\"}".getBytes(UTF_8));
+  private static final JobOptions AT_LEAST_ONCE =
+      JobOptions.withDelivery(Delivery.AT_LEAST_ONCE).build();
   private static final Bytes NO_RECEIPTS = Bytes.wrap(new byte[0]);
   private static final long OFFER = 0x1122334455667788L;
   private static final long TICKET = 0x0102030405060709L;
@@ -191,7 +194,8 @@ class ProtocolVectorsTest {
             8 << 20,
             new Load(0, 2, 4, 0.25, 0.5),
             null,
-            Attributes.NONE);
+            Attributes.NONE,
+            null);
     stream("bid", BidCodec.encode(new BidMessage.Placed(bid)), new byte[0]);
     Refusal refusal = new Refusal(OFFER, worker.peerId(), RefusalReason.BUSY, "no free slot");
     stream("refusal", BidCodec.encode(new BidMessage.Refused(refusal)), new byte[0]);
@@ -252,8 +256,8 @@ class ProtocolVectorsTest {
 
   /** A result that lists one child and a last step. */
   private void children(KeyPair requester, KeyPair worker) throws IOException {
-    Child child = new Child(TYPE, PAYLOAD, JobOptions.builder().maxAttempts(5).build());
-    Child last = new Child(TYPE, PAYLOAD, JobOptions.DEFAULTS, true, "results");
+    Child child = new Child(TYPE, PAYLOAD, AT_LEAST_ONCE.toBuilder().maxAttempts(5).build());
+    Child last = new Child(TYPE, PAYLOAD, AT_LEAST_ONCE, true, "results");
     byte[] list = ChildList.of(List.of(child, last)).bytes().array();
     Receipt receipt =
         SignedReceipts.seal(
@@ -289,7 +293,7 @@ class ProtocolVectorsTest {
    * gets its payload, and returns one file. The small files come with the manifests.
    */
   private void treeOfFiles(KeyPair requester, KeyPair worker) throws IOException {
-    Child last = new Child(TYPE, PAYLOAD, JobOptions.DEFAULTS, true, "results");
+    Child last = new Child(TYPE, PAYLOAD, AT_LEAST_ONCE, true, "results");
     Content list = ChildList.of(List.of(childWithFiles("one"), childWithFiles("two"), last));
     value("childrenWithFiles", list);
     resultWithManifest("resultWithChildrenAndFiles", list, requester, worker);
@@ -311,7 +315,7 @@ class ProtocolVectorsTest {
                 new FileEntry(
                     "/part", part + ".txt", "text/plain", Blob.of(part.getBytes(UTF_8)))));
     Blob body = Blob.of("{\"logo\":null,\"part\":null}".getBytes(UTF_8));
-    return new Child(TYPE, Content.of(Content.JSON, body, files), JobOptions.DEFAULTS);
+    return new Child(TYPE, Content.of(Content.JSON, body, files), AT_LEAST_ONCE);
   }
 
   private void resultWithManifest(String name, Content content, KeyPair requester, KeyPair worker)

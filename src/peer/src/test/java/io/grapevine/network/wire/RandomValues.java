@@ -3,6 +3,8 @@ package io.grapevine.network.wire;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.AwardCredential;
 import io.grapevine.job.AwardToken;
+import io.grapevine.job.BackoffPolicy;
+import io.grapevine.job.Declaration;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobId;
@@ -151,7 +153,16 @@ public final class RandomValues {
         random.nextLong(Long.MAX_VALUE),
         load(),
         random.nextBoolean() ? null : zeroOr(duration()),
-        attributes());
+        attributes(),
+        random.nextBoolean() ? null : declaration());
+  }
+
+  private Declaration declaration() {
+    return new Declaration(
+        random.nextBoolean() ? null : random.nextInt(1, Integer.MAX_VALUE),
+        random.nextBoolean() ? null : BackoffPolicy.of(duration(), null),
+        random.nextBoolean() ? null : duration().multipliedBy(1_000),
+        random.nextBoolean());
   }
 
   public ReservationId reservation() {

@@ -1,5 +1,6 @@
 package io.grapevine.job.message;
 
+import io.grapevine.job.Declaration;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.job.selection.Load;
 import io.grapevine.job.selection.ReservationId;
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param validFor how long the slots are reserved, counted from when the bid is received
  * @param maxPayloadSize the largest payload that the worker accepts, in bytes
  * @param runTime the typical run time of such a job on the worker; null if it has not run one yet
+ * @param declared the options that the worker's handler declares; null for none
  */
 public record Bid(
     long offer,
@@ -30,7 +32,8 @@ public record Bid(
     long maxPayloadSize,
     Load load,
     @Nullable Duration runTime,
-    Attributes attributes) {
+    Attributes attributes,
+    @Nullable Declaration declared) {
   /** The maximum number of slots in one bid. */
   public static final int MAX_SLOTS = 1_000;
 
@@ -52,5 +55,23 @@ public record Bid(
       throw new IllegalArgumentException(
           "validFor must be positive, and runTime must not be negative");
     }
+  }
+
+  /** Caps the declaration at a requester's limits: see {@link Declaration#within}. */
+  public Bid within(int attemptLimit) {
+    return declared == null
+        ? this
+        : new Bid(
+            offer,
+            worker,
+            reservation,
+            slots,
+            inUse,
+            validFor,
+            maxPayloadSize,
+            load,
+            runTime,
+            attributes,
+            declared.within(attemptLimit));
   }
 }

@@ -1,5 +1,6 @@
 package io.grapevine.job.selection;
 
+import io.grapevine.job.Declaration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
@@ -13,12 +14,17 @@ import org.jspecify.annotations.Nullable;
  * @param recipients the number of peers that the offer was gossiped to; null if the bid arrived
  *     before that number was known
  * @param reused whether an earlier attempt has run in the slot since the bid
+ * @param declared the options that the bid has declared for the slot's attempts; null for none
  */
 public record SlotOrigin(
-    OfferAnswer bid, Instant offeredAt, @Nullable Integer recipients, boolean reused) {
+    OfferAnswer bid,
+    Instant offeredAt,
+    @Nullable Integer recipients,
+    boolean reused,
+    @Nullable Declaration declared) {
 
   /** Returns a copy that marks the slot as reused. */
   public SlotOrigin afterUse() {
-    return new SlotOrigin(bid, offeredAt, recipients, true);
+    return new SlotOrigin(bid, offeredAt, recipients, true, declared);
   }
 }

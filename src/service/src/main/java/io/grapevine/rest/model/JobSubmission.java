@@ -182,7 +182,7 @@ public record JobSubmission(
     boolean isResubmittedResponse = submittedAt != null && !submittedAt.equals(RawJson.NULL);
     boolean hasDelay =
         delay != null && !delay.isZero() && (!isResubmittedResponse || runAt == null);
-    return JobOptions.builder()
+    return JobOptions.withDelivery(delivery)
         .timeout(timeout)
         .attemptTimeout(attemptTimeout)
         .workers(Set.copyOf(orEmpty(workers)))
@@ -190,7 +190,6 @@ public record JobSubmission(
         .requirements(requirements == null ? Requirements.NONE : requirements.toRequirements())
         .labels(requireNonNullElse(labels, Map.of()))
         .maxAttempts(maxAttempts)
-        .delivery(requireNonNullElse(delivery, Delivery.AT_LEAST_ONCE))
         .priority(requireNonNullElse(priority, Priority.NORMAL))
         .runAt(runAt)
         .delay(hasDelay ? delay : null)

@@ -166,7 +166,7 @@ public record JobView(
         spec.client(),
         Views.text(job.worker()),
         Views.workerName(names, job.worker()),
-        JobSubmission.of(spec.type(), null, spec.options()),
+        JobSubmission.of(spec.type(), null, job.currentOptions()),
         Views.text(waited(job)),
         wait.map(WaitText.Wait::text).orElse(null),
         wait.map(WaitText.Wait::cause).orElse(null),

@@ -1,7 +1,6 @@
 package io.grapevine.starter.handlers;
 
 import static io.grapevine.starter.handlers.ClientViews.internal;
-import static java.util.Objects.requireNonNullElse;
 
 import io.grapevine.client.BatchItemResult;
 import io.grapevine.client.JobBuilder;
@@ -179,23 +178,18 @@ public final class PeerJobClient implements JobClient, SmartLifecycle {
   }
 
   private PeerJobBuilder builder(String type, Content payload) {
-    WorkType workType = new WorkType(type);
     return new PeerJobBuilder(
-        this, new JobRequest(workType, payload, defaults(workType), name, null));
+        this, new JobRequest(new WorkType(type), payload, generalDefaults(), name, null));
   }
 
   JobOptions declaredOptions(WorkType type) {
     return parts.get().handlers().defaults(type);
   }
 
-  private JobOptions defaults(WorkType type) {
-    JobProperties limits = parts.get().limits();
-    JobOptions declared = declaredOptions(type);
-    BackoffPolicy usual = new BackoffPolicy(FIRST_DELAY, BackoffPolicy.MAX_DEFAULT);
-    return declared.toBuilder()
-        .maxAttempts(
-            requireNonNullElse(declared.maxAttempts(), Math.min(ATTEMPTS, limits.maxAttempts())))
-        .backoff(requireNonNullElse(declared.backoff(), usual))
+  private JobOptions generalDefaults() {
+    return JobOptions.builder()
+        .maxAttempts(Math.min(ATTEMPTS, parts.get().limits().maxAttempts()))
+        .backoff(new BackoffPolicy(FIRST_DELAY, BackoffPolicy.MAX_DEFAULT))
         .build();
   }
 

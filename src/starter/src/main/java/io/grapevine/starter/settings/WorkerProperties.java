@@ -1,5 +1,7 @@
 package io.grapevine.starter.settings;
 
+import io.grapevine.job.Declaration;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Announcement;
 import io.grapevine.job.selection.Attributes;
@@ -8,10 +10,12 @@ import io.grapevine.worker.WorkerConfig;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.ZoneId;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
@@ -67,10 +71,12 @@ public record WorkerProperties(
    *
    * @param name the peer's name
    * @param known work types with their concurrency; empty if the peer is not a worker
+   * @param declared returns the options that a type's handler declares
    * @throws StartupException if a work type is unknown, there are too many, or an attribute is
    *     malformed
    */
-  public WorkerConfig toConfig(String name, SortedMap<WorkType, Integer> known) {
+  public WorkerConfig toConfig(
+      String name, SortedMap<WorkType, Integer> known, Function<WorkType, JobOptions> declared) {
     int used = processors == 0 ? Runtime.getRuntime().availableProcessors() : processors;
     SortedMap<WorkType, Integer> offered = chosen(known);
     if (offered.size() > Announcement.MAX_WORK_TYPES) {
@@ -81,6 +87,11 @@ public record WorkerProperties(
           """
               .formatted(offered.size(), Announcement.MAX_WORK_TYPES));
     }
+    Map<WorkType, Declaration> declarations = new HashMap<>();
+    offered
+        .keySet()
+        .forEach(
+            type -> declarations.computeIfAbsent(type, _ -> Declaration.of(declared.apply(type))));
     return new WorkerConfig(
         used,
         slots,
@@ -90,7 +101,8 @@ public record WorkerProperties(
         RESULT_RETENTION,
         MAX_RESULTS,
         attributes(name, used),
-        maxResultsDisk.toBytes());
+        maxResultsDisk.toBytes(),
+        declarations);
   }
 
   private SortedMap<WorkType, Integer> chosen(SortedMap<WorkType, Integer> known) {

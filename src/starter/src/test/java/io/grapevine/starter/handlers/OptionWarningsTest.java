@@ -2,7 +2,6 @@ package io.grapevine.starter.handlers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobOptionsBuilder;
 import io.grapevine.job.WorkType;
@@ -11,7 +10,6 @@ import io.grapevine.work.DeclaredOptions;
 import io.grapevine.work.WorkContext;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -33,27 +31,8 @@ class OptionWarningsTest {
   }
 
   @Test
-  void workerPrintsTheCommandThatSetsTheDefaultsOfTheQueue(CapturedOutput output) {
-    OptionWarnings.log(
-        handler(
-            JobOptions.builder()
-                .maxAttempts(1)
-                .backoff(BackoffPolicy.of(Duration.ofSeconds(5), null))),
-        false,
-        false,
-        LIMITS);
-
-    assertThat(output)
-        .contains(
-            "stamp declares maxAttempts, backoff,",
-            "/api/v1/queues/stamp",
-            "'{\"defaults\":{\"maxAttempts\":1,\"backoff\":{\"initial\":\"PT5S\",\"max\":\"PT6H\"}}}'");
-  }
-
-  @Test
   void requesterNamesWhatItCutsOrDoesNotApply(CapturedOutput output) {
-    OptionWarnings.log(
-        handler(JobOptions.builder().maxAttempts(26), "priority"), true, false, LIMITS);
+    OptionWarnings.log(handler(JobOptions.builder().maxAttempts(26), "priority"), true, LIMITS);
 
     assertThat(output)
         .contains(
@@ -62,8 +41,8 @@ class OptionWarningsTest {
 
   @Test
   void peerIsSilentIfNothingIsIgnored(CapturedOutput output) {
-    OptionWarnings.log(handler(JobOptions.builder().maxAttempts(25)), true, false, LIMITS);
-    OptionWarnings.log(handler(JobOptions.builder()), false, false, LIMITS);
+    OptionWarnings.log(handler(JobOptions.builder().maxAttempts(25)), true, LIMITS);
+    OptionWarnings.log(handler(JobOptions.builder().maxAttempts(1)), false, LIMITS);
 
     assertThat(output).doesNotContain("stamp");
   }
