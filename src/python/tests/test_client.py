@@ -244,6 +244,12 @@ def test_schedule_is_created_and_deleted(client: Client) -> None:
     client.unschedule("yearly")
 
 
+def test_schedule_keeps_a_dict_that_has_the_name_of_the_parameter(client: Client) -> None:
+    client.schedule("wrapped", "0 3 1 1 *", mirror, {"value": 1})
+    assert api(client, "GET", "schedules/wrapped").json()["job"]["payload"] == {"value": {"value": 1}}
+    client.unschedule("wrapped")
+
+
 @pytest.mark.parametrize("every", ["45m", timedelta(minutes=45)])
 def test_schedule_takes_an_interval(client: Client, every: str | timedelta) -> None:
     client.schedule("sync", every=every, type=mirror, payload=1)

@@ -158,7 +158,7 @@ class AsyncClient:
             with contextlib.suppress(GrapevineError):
                 for job in pending.jobs:
                     await job.cancel()
-                # The caller has no ids to release these jobs, so their files would use quota for an hour.
+                # The caller has no ids to release these jobs, so their files would stay protected.
                 for job in pending.jobs:
                     await job._release_files()
 
@@ -177,6 +177,10 @@ class AsyncClient:
             raise TypeError("Call schedule(name, cron, task), or schedule(name, every=interval, type=task).")
         if not isinstance(type, str) and is_model(payload):
             type._signature().whole_payload(payload)  # Raises if the model would not survive encoding.
+        if not isinstance(type, str) and isinstance(payload, dict):
+            # A dict that has the parameter's name as a key must be wrapped. to_json refuses files below.
+            if not (named := type._signature().whole_payload(payload)).files:
+                payload = json.loads(b"".join(named))
         type, options = self._resolve(type, options)
         job = {"type": type, "payload": payload, **as_members(options)}
         body = Body(JSON, [to_json({**as_members({"cron": cron, "zone": zone, "every": every}), "job": job})])
@@ -566,9 +570,9 @@ class AsyncJob[R]:
         await self._client._send("POST", f"{self._path}/release")
 
     async def _release_files(self) -> None:
-        """Releases the job, except if its result is small and so does not count against the quota."""
+        """Releases the job, except if its result is too small to be worth a request."""
         if self._may_have_files:
-            with contextlib.suppress(GrapevineError):  # On failure, the quota is freed after an hour anyway.
+            with contextlib.suppress(GrapevineError):  # On failure, the protection ends by itself.
                 await self._client._send("POST", f"{self._path}/release")
 
     @contextlib.asynccontextmanager
