@@ -1390,7 +1390,7 @@ paths:
         {"item":7,"mediaType":"…","base64":"…"} if the result is not JSON, or {"item":7,"failure":{…}}. Items are
         numbered from 1. If the result is a single file, the line also has its name. The line is {"item":7,"job":"…"} if
         the result is JSON with files, was deleted, or is not JSON and larger than 128 KiB; in that case, fetch that
-        job's result. This call also works for any other job with children.
+        job's result. This call also works for any other job with children. To detect a cut download, compare the number of lines with the job's children.succeeded plus children.failed.
       security: [{key: [read]}]
       parameters:
         - $ref: "#/components/parameters/Id"
@@ -3603,9 +3603,9 @@ components:
       properties:
         cron:
           type: [string, "null"]
-          description: Five fields as in Unix, or six with the seconds first, in the syntax of Spring's CronExpression.
+          description: Five fields as in a crontab, or six with the seconds first as in Spring's CronExpression. Five fields that the two read differently are refused.
           examples: ["0 3 * * *"]
-          maxLength: 200
+          maxLength: 255
         zone:
           type: [string, "null"]
           description: "The time zone of the expression. Default: UTC."

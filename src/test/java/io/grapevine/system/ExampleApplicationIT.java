@@ -178,7 +178,7 @@ class ExampleApplicationIT {
     runMaven(
         withDashboard(pom("starter-webmvc"))
             .replace(VERSION + "</version>", VERSION + "</version>" + exclusion));
-    // With the driver, the start would look for unfinished jobs in this file.
+    // An empty file has no jobs, so the start needs no driver to check it.
     Files.createFile(
         Files.createDirectories(project.resolve("grapevine-data/1")).resolve("grapevine.db"));
 

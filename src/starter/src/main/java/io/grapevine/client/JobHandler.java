@@ -33,7 +33,7 @@ public @interface JobHandler {
   String value();
 
   /**
-   * A cron expression with five fields, or six with the seconds first. Each tick creates one job
+   * A cron expression with five fields as in a crontab, or six as in Spring. Each tick creates one job
    * across all instances that share a store, and is skipped if the previous job has not finished. A
    * scheduled method takes no payload. {@code "-"} disables the schedule. Placeholders such as
    * {@code ${report.cron}} are resolved here and in the string attributes below.

@@ -56,8 +56,8 @@ public final class HandlerRunner implements JobRunner {
   private static final Failure AWAITS_SPACE =
       Failure.transientFailure(
           FailureCode.DEFERRED_FOR_SPACE,
-          "this peer's disk has no space for more results until finished jobs are released, deleted"
-              + " or an hour old");
+          "this peer's disk has no space for more results until finished jobs are downloaded,"
+              + " released or deleted, or their protection ends");
 
   /**
    * THROTTLED makes the requester slow down all jobs of the work type instead of trying each job in
