@@ -36,8 +36,10 @@ public interface JobClient {
    * @throws JobRejectedException if the peer rejects the job; the exception indicates whether to
    *     retry
    * @throws IllegalArgumentException if the type is malformed, or the payload cannot be serialized
-   * @throws IllegalStateException if the transaction is read-only, if the outbox table is missing,
-   *     or if the job has a unique key and the transaction has cancelled a job
+   * @throws IllegalStateException if the transaction is read-only or not one of the primary {@code
+   *     DataSource}, if the outbox table is missing, if the job has a unique key and the
+   *     transaction has cancelled a job, or if a predecessor from the same transaction has a unique
+   *     key
    */
   default JobId submit(String type, @Nullable Object payload) {
     return job(type, payload).submit();

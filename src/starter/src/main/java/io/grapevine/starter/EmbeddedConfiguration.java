@@ -21,6 +21,7 @@ import io.grapevine.starter.transactions.DirectInsertion;
 import io.grapevine.starter.transactions.JobTransactions;
 import io.grapevine.starter.transactions.OutboxTable;
 import io.grapevine.starter.transactions.TransactionalOutbox;
+import io.grapevine.starter.transactions.WithoutDatabase;
 import io.grapevine.storage.backend.TestSupport;
 import io.grapevine.work.runner.HandlerCatalog;
 import java.io.IOException;
@@ -121,10 +122,9 @@ class EmbeddedConfiguration {
     return Client.isName(name) ? name : "application";
   }
 
-  /** Returns null if the application has no data source, or several without a primary one. */
   @Bean
   @Lazy(false)
-  @Nullable JobTransactions grapevineTransactions(
+  JobTransactions grapevineTransactions(
       ObjectProvider<DataSource> dataSources,
       EmbeddedDefaults defaults,
       OutboxProperties properties,
@@ -132,7 +132,7 @@ class EmbeddedConfiguration {
       Peer peer) {
     DataSource dataSource = dataSources.getIfUnique();
     if (dataSource == null) {
-      return null;
+      return new WithoutDatabase(peer.coordination());
     }
     if (defaults.isStoreInApplicationDatabase()) {
       return new DirectInsertion(dataSource, peer.coordination(), peer.store());
@@ -147,19 +147,20 @@ class EmbeddedConfiguration {
   @Bean
   ApplicationLifecycle grapevineLifecycle(ConfigurableApplicationContext context, Peer peer) {
     // The client resolves its peer lazily, so declare the dependency explicitly. Spring then
-    // destroys the client's users before the peer.
+    // destroys the client's users before the peer and the outbox.
     context.getBeanFactory().registerDependentBean("grapevinePeer", "grapevineJobClient");
+    context.getBeanFactory().registerDependentBean("grapevineTransactions", "grapevineJobClient");
     return new ApplicationLifecycle(context, peer);
   }
 
   @Bean
-  SmartInitializingSingleton grapevineCommitListener(
-      ObjectProvider<JobTransactions> jobs, ObjectProvider<TransactionManager> managers) {
+  SmartInitializingSingleton grapevineTransactionListener(
+      JobTransactions jobs, ObjectProvider<TransactionManager> managers) {
     return () ->
         managers.forEach(
             manager -> {
               if (manager instanceof AbstractPlatformTransactionManager configurable) {
-                jobs.ifAvailable(it -> configurable.addListener(it.commitListener()));
+                configurable.addListener(jobs.listener());
               }
             });
   }

@@ -10,6 +10,9 @@ import io.grapevine.client.JobClient;
 import io.grapevine.client.JobId;
 import io.grapevine.client.JobRejectedException;
 import io.grapevine.starter.TestApplications.WithDatabase;
+import io.grapevine.storage.sql.Database;
+import java.nio.file.Path;
+import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -17,6 +20,8 @@ import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.beans.factory.DisposableBean;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
@@ -64,6 +69,62 @@ class H2OutboxTest extends OutboxContract {
             .ignoreException(JobRejectedException.class)
             .until(() -> transaction.execute(_ -> client.submit("echo", 7)), Objects::nonNull);
     assertThat(client.await(id, PATIENCE).as(Integer.class)).isEqualTo(7);
+  }
+
+  @Test
+  void jobThatTheStoreRejectsHoldsBackOnlyItsConcurrencyKey() throws Exception {
+    var other = start();
+    JobClient client = other.getBean(JobClient.class);
+    var transaction = new TransactionTemplate(other.getBean(PlatformTransactionManager.class));
+    Database store = other.getBean(Database.class);
+    execute(
+        store,
+        "CREATE TRIGGER poison BEFORE INSERT ON jobs WHEN new.type = 'poison'"
+            + " BEGIN SELECT RAISE(ABORT, 'rejected'); END");
+
+    List<JobId> ids =
+        transaction.execute(
+            _ ->
+                List.of(
+                    client.job("poison", 0).concurrencyKey("held", 2).submit(),
+                    client.job("echo", 1).concurrencyKey("held", 2).submit(),
+                    client.job("echo", 2).concurrencyKey("free").submit()));
+
+    client.await(ids.get(2), PATIENCE);
+    assertThat(client.find(ids.get(1))).isEmpty();
+    assertThatExceptionOfType(JobRejectedException.class)
+        .isThrownBy(client.job("echo", 3).concurrencyKey("held", 2)::submit)
+        .withMessageContaining("could overtake");
+
+    execute(store, "DROP TRIGGER poison");
+    client.await(ids.get(1), PATIENCE);
+  }
+
+  private static void execute(Database store, String command) {
+    store.call(
+        batch -> {
+          try (Statement statement = batch.connection().createStatement()) {
+            return statement.execute(command);
+          }
+        });
+  }
+
+  record Farewell(JobClient jobs, PlatformTransactionManager manager) implements DisposableBean {
+    @Override
+    public void destroy() {
+      new TransactionTemplate(manager).execute(_ -> jobs.submit("farewell", 1));
+    }
+  }
+
+  @Test
+  void jobOfTheLastTransactionBeforeAShutdownIsRelayed(@TempDir Path data) {
+    applications
+        .start(TestApplications.instance(data, freshUrl()), WithDatabase.class, Farewell.class)
+        .close();
+
+    try (var next = applications.start(TestApplications.instance(data, ""))) {
+      assertThat(next.getBean(JobClient.class).select().type("farewell").stream()).hasSize(1);
+    }
   }
 
   static class LazyMigration {

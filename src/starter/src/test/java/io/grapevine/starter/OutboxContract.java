@@ -11,6 +11,7 @@ import io.grapevine.client.JobId;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.peer.PeerCoordination;
+import io.grapevine.job.Concurrency;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
@@ -19,16 +20,15 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.WorkType;
 import io.grapevine.starter.handlers.ClientViews;
 import io.grapevine.starter.transactions.OutboxTable;
-import io.grapevine.starter.transactions.TransactionalOutbox;
-import io.grapevine.storage.jobs.SqlJobStore;
+import io.grapevine.storage.jobs.JobRelay;
+import io.grapevine.storage.peers.StoreNetwork;
+import io.grapevine.storage.rows.JobInserts.NewJob;
 import io.grapevine.work.WorkResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
@@ -39,7 +39,6 @@ import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.jdbc.core.simple.JdbcClient;
-import org.springframework.test.util.ReflectionTestUtils;
 
 /** What only the outbox does, on every database. */
 abstract class OutboxContract extends TransactionsContract {
@@ -68,13 +67,8 @@ abstract class OutboxContract extends TransactionsContract {
       held.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
       id = transaction.execute(_ -> jobs.submit("letter", "patient"));
 
-      // A thread that waited would have returned only when the relay had timed out.
-      assertThat(
-              (Map<?, ?>)
-                  ReflectionTestUtils.getField(
-                      context.getBean(TransactionalOutbox.class), "relaying"))
-          .hasSize(1);
-      assertThat(ownTable().idsAfter(null)).contains(internal(id));
+      assertThat(context.getBean(Peer.class).store().find(internal(id))).isEmpty();
+      assertThat(ownTable().firstIds(1000)).contains(internal(id));
     } finally {
       release.complete(null);
     }
@@ -103,14 +97,8 @@ abstract class OutboxContract extends TransactionsContract {
     var slowCommit = new CompletableFuture<Void>();
     var _ = writer.submitUrgent(_ -> slowCommit.join());
     try {
-      Thread submitter = Thread.ofPlatform().start(scans);
-      await()
-          .atMost(PATIENCE)
-          .until(
-              () ->
-                  scans.isDone()
-                      || (writer.stats().queued() > 1
-                          && submitter.getState() == Thread.State.WAITING));
+      Thread.ofPlatform().start(scans);
+      await().atMost(PATIENCE).until(scans::isDone);
     } finally {
       slowCommit.complete(null);
     }
@@ -123,38 +111,79 @@ abstract class OutboxContract extends TransactionsContract {
     }
   }
 
+  /** The instance has died between the two commits. */
   @Test
-  void rowThatIsRelayedTwiceRunsOnce() throws Exception {
-    PeerCoordination peer = context.getBean(Peer.class).coordination();
+  void rowThatWasRelayedDoesNotRunAgainAfterItsJobWasDeleted() throws Exception {
     JobSpec job = jobForLetter("twice");
-    SqlJobStore store = context.getBean(Peer.class).store();
+    JobRelay relay = context.getBean(Peer.class).store().relay();
+    await().until(() -> relay.store(relay.epoch(), newJob(job)).isPresent());
+    runAndDelete(job);
 
-    Stream.generate(() -> store.relay(peer.admission().entry(job), null).exceptionally(_ -> null))
-        .limit(2)
-        .toList()
-        .forEach(CompletableFuture::join);
-    assertThat(letter(ClientViews.id(job.id()))).isEqualTo("Dear twice");
-    store.relay(peer.admission().entry(job), null).exceptionally(_ -> null).join();
     leaveRow(ownTable(), job);
-    awaitArrivals();
 
-    assertThat(letter(jobs.submit("letter", "later"))).isEqualTo("Dear later");
-    assertThat(context.getBean(Letters.class).written).containsOnlyOnce("twice");
+    assertRanOnce(job, "twice");
   }
 
-  /** The other instance may have relayed the job already, and its client may have deleted it. */
+  /** The instance has read the row, and stalls while another one relays it. */
   @Test
-  void rowOfALongTransactionIsLeftToItsInstanceAfterTheCommit() throws Exception {
-    JobSpec job = jobForLetter("slow");
-    Duration grace = Duration.ofSeconds(2);
-    await().until(() -> System.currentTimeMillis() - job.id().epochMillis() > grace.toMillis());
-    long commit = System.nanoTime();
+  void stalledInstanceCannotRelayARowWhoseReceiptIsGone() throws Exception {
+    JobSpec job = jobForLetter("stalled");
+    JobRelay stalled = context.getBean(Peer.class).store().relay();
+    String epoch = stalled.epoch();
+    leaveRow(ownTable(), job);
+    runAndDelete(job);
+    awaitArrivals();
+    StoreNetwork facts = context.getBean(Persistence.class).network();
+    await().atMost(PATIENCE).until(() -> facts.get("relayed " + job.id()).isEmpty());
+
+    assertThat(stalled.store(epoch, newJob(job))).isEmpty();
+    assertRanOnce(job, "stalled");
+  }
+
+  /** An earlier release has stored the job without a receipt, and has left its row. */
+  @Test
+  void rowOfAStoredJobWithoutAReceiptIsOnlyDeleted() throws Exception {
+    JobSpec job = jobForLetter("earlier");
+    Peer peer = context.getBean(Peer.class);
+    peer.store().enqueue(peer.coordination().admission().entry(job), null).join();
+    letter(ClientViews.id(job.id()));
 
     leaveRow(ownTable(), job);
-    await().atMost(PATIENCE).until(() -> jobs.find(ClientViews.id(job.id())).isPresent());
-
-    assertThat(Duration.ofNanos(System.nanoTime() - commit)).isGreaterThanOrEqualTo(grace);
     awaitArrivals();
+
+    runAndDelete(job);
+    assertRanOnce(job, "earlier");
+  }
+
+  private List<NewJob> newJob(JobSpec job) {
+    PeerCoordination peer = context.getBean(Peer.class).coordination();
+    return List.of(NewJob.unclaimed(peer.admission().entry(job), null));
+  }
+
+  private void runAndDelete(JobSpec job) throws Exception {
+    letter(ClientViews.id(job.id()));
+    assertThat(jobs.delete(ClientViews.id(job.id()))).isTrue();
+  }
+
+  private void assertRanOnce(JobSpec deleted, String name) {
+    awaitArrivals();
+    assertThat(jobs.find(ClientViews.id(deleted.id()))).isEmpty();
+    assertThat(context.getBean(Letters.class).written).containsOnlyOnce(name);
+  }
+
+  @Test
+  void rowLeftByACrashPrecedesANewerJobWithItsConcurrencyKey() throws Exception {
+    JobOptions keyed = JobOptions.builder().concurrency(new Concurrency("account", 1)).build();
+    JobId open = leaveRow(ownTable(), jobForLetter("open account", keyed));
+
+    JobId close =
+        transaction.execute(
+            _ -> jobs.job("letter", "close account").concurrencyKey("account").submit());
+
+    letter(open);
+    letter(close);
+    assertThat(context.getBean(Letters.class).written)
+        .containsSubsequence("open account", "close account");
   }
 
   @Test
@@ -175,7 +204,7 @@ abstract class OutboxContract extends TransactionsContract {
   private JobId leaveRowsAndAwaitTheLast(JobId predecessor) {
     JobOptions after = JobOptions.builder().after(List.of(internal(predecessor))).build();
     List<JobId> refused =
-        IntStream.rangeClosed(0, OutboxTable.PAGE)
+        IntStream.rangeClosed(0, 200)
             .mapToObj(_ -> leaveRow(ownTable(), jobForLetter("refused", after)))
             .toList();
     JobId behind = leaveRow(ownTable(), "behind");
@@ -188,7 +217,7 @@ abstract class OutboxContract extends TransactionsContract {
   }
 
   @Test
-  void sweepRelaysRowsLeftByACrashAndLeavesThoseOfAnotherStore() throws Exception {
+  void relayMovesRowsLeftByACrashAndLeavesThoseOfAnotherStore() throws Exception {
     OutboxTable foreign = table(UUID.randomUUID().toString());
     JobId ofOtherStore = leaveRow(foreign, "foreign");
     JobId left = leaveRow(ownTable(), "left");
@@ -196,7 +225,7 @@ abstract class OutboxContract extends TransactionsContract {
     assertThat(letter(left)).isEqualTo("Dear left");
     awaitArrivals();
     assertThat(context.getBean(Letters.class).written).containsOnlyOnce("left");
-    assertThat(foreign.idsAfter(null)).containsExactly(internal(ofOtherStore));
+    assertThat(foreign.firstIds(1000)).containsExactly(internal(ofOtherStore));
     assertThat(jobs.find(ofOtherStore)).isEmpty();
   }
 
@@ -219,7 +248,7 @@ abstract class OutboxContract extends TransactionsContract {
         .update();
 
     assertThat(table.find(internal(id))).isEmpty();
-    assertThat(table.idsAfter(null)).containsExactly(internal(id));
+    assertThat(table.firstIds(1000)).containsExactly(internal(id));
   }
 
   /** Inserts the row that an instance leaves if it is killed right after the commit. */
@@ -239,7 +268,7 @@ abstract class OutboxContract extends TransactionsContract {
 
   private JobSpec jobForLetter(String name, JobOptions options) {
     Content payload = WorkResult.json(name).content();
-    var request = new JobRequest(new WorkType("letter"), payload, options, "a", null);
+    var request = new JobRequest(new WorkType("letter"), payload, options, "application", null);
     Submission answer =
         context
             .getBean(Peer.class)
@@ -260,6 +289,6 @@ abstract class OutboxContract extends TransactionsContract {
 
   @Override
   void awaitArrivals() {
-    await().atMost(PATIENCE).until(() -> ownTable().idsAfter(null).isEmpty());
+    await().atMost(PATIENCE).until(() -> ownTable().firstIds(1000).isEmpty());
   }
 }

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
@@ -41,7 +42,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.event.TransactionalEventListener;
@@ -465,6 +468,130 @@ abstract class TransactionsContract {
     assertThatIllegalStateException()
         .isThrownBy(() -> readOnly.execute(_ -> jobs.submit("letter", "Ada")))
         .withMessageContaining("read-only");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"after", "afterAny", "pipe"})
+  void predecessorWithAUniqueKeyIsRefusedInItsOwnTransaction(String link) {
+    Function<JobId, JobBuilder> successor =
+        id ->
+            switch (link) {
+              case "after" -> reminder().after(id);
+              case "afterAny" -> reminder().afterAny(id);
+              default -> jobs.pipe(id, "letter");
+            };
+
+    JobId unique =
+        transaction.execute(
+            _ -> {
+              JobId id = reminder().uniqueKey("precedes " + link).submit();
+              assertThatIllegalStateException()
+                  .isThrownBy(successor.apply(id)::submit)
+                  .withMessageContaining("has a uniqueKey");
+              return id;
+            });
+
+    assertThat(jobs.find(transaction.execute(_ -> successor.apply(unique).submit()))).isPresent();
+  }
+
+  @Test
+  void transactionOfAnotherDatabaseIsRefused() {
+    JobId old = reminder().submit();
+    Runnable refusals =
+        () -> {
+          assertCannotJoin(() -> jobs.submit("letter", "foreign"));
+          // This binds a connection of the primary DataSource, which the manager does not commit.
+          context.getBean(JdbcClient.class).sql("SELECT 1").query().singleValue();
+          assertCannotJoin(() -> jobs.submit("letter", "foreign"));
+          assertCannotJoin(() -> jobs.submitAll(List.of(reminder())));
+          assertCannotJoin(() -> jobs.cancel(old));
+          assertCannotJoin(() -> yearly("foreign"));
+        };
+
+    ofAnotherDatabase().executeWithoutResult(_ -> refusals.run());
+    ofAnotherDatabase()
+        .executeWithoutResult(
+            _ -> {
+              context.getBean(JdbcClient.class).sql("SELECT 1").query().singleValue();
+              refusals.run();
+            });
+    transaction.executeWithoutResult(
+        _ -> ofAnotherDatabase().executeWithoutResult(_ -> refusals.run()));
+  }
+
+  @Test
+  void transactionOfThePrimaryDatabaseIsJoinedAroundAndWithinAnotherOne() throws Exception {
+    Supplier<JobId> submit = () -> jobs.submit("letter", "joined");
+
+    assertNoJob(ofAnotherDatabase().execute(_ -> rolledBack(transaction, submit)));
+    assertNoJob(
+        rolledBack(
+            transaction,
+            () -> {
+              ofAnotherDatabase().executeWithoutResult(_ -> {});
+              return submit.get();
+            }));
+    assertThat(letter(ofAnotherDatabase().execute(_ -> transaction.execute(_ -> submit.get()))))
+        .isEqualTo("Dear joined");
+  }
+
+  @Test
+  void callbacksAfterTheCommitOfAnotherDatabaseCanSubmit() throws Exception {
+    var ofListener = new CompletableFuture<JobId>();
+    var ofCallback = new CompletableFuture<JobId>();
+    var callback =
+        new TransactionSynchronization() {
+          @Override
+          public void afterCommit() {
+            ofCallback.complete(jobs.submit("letter", "other callback"));
+            assertCannotJoin(
+                () -> {
+                  TransactionTemplate next = ofAnotherDatabase();
+                  next.execute(_ -> jobs.submit("letter", "foreign"));
+                });
+          }
+        };
+
+    ofAnotherDatabase()
+        .executeWithoutResult(
+            _ -> {
+              context.publishEvent(new Booked("other listener", ofListener));
+              TransactionSynchronizationManager.registerSynchronization(callback);
+            });
+
+    assertThat(letter(ofListener.resultNow())).isEqualTo("Dear other listener");
+    assertThat(letter(ofCallback.resultNow())).isEqualTo("Dear other callback");
+  }
+
+  private static TransactionTemplate ofAnotherDatabase() {
+    var database = new DriverManagerDataSource(TestApplications.freshH2Url());
+    return new TransactionTemplate(new DataSourceTransactionManager(database));
+  }
+
+  private static void assertCannotJoin(Runnable call) {
+    assertThatIllegalStateException()
+        .isThrownBy(call::run)
+        .withMessageContaining("not one of the primary DataSource");
+  }
+
+  @Test
+  void jobOutsideATransactionFollowsTheCommittedJobWithItsConcurrencyKey() throws Exception {
+    List<String> names = IntStream.range(0, 12).mapToObj(n -> "mixed " + n).toList();
+    List<JobId> ids = new ArrayList<>();
+    for (String name : names) {
+      JobBuilder job = jobs.job("letter", name).concurrencyKey("mixed");
+      ids.add(
+          switch (ids.size() % 4) {
+            case 1 -> job.submit();
+            case 3 -> jobs.submitAll(List.of(job)).getFirst();
+            default -> transaction.execute(_ -> job.submit());
+          });
+    }
+
+    for (JobId id : ids) {
+      letter(id);
+    }
+    assertThat(context.getBean(Letters.class).written).filteredOn(names::contains).isEqualTo(names);
   }
 
   @Test

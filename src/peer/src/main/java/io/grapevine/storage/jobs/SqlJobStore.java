@@ -243,15 +243,9 @@ public final class SqlJobStore implements JobStore {
     return () -> arrived(row);
   }
 
-  /**
-   * Like {@link #insertWith}, for a job whose transaction has committed in another database. Does
-   * not block. Jobs are stored in call order.
-   */
-  public CompletableFuture<Void> relay(JobEvent.Submitted event, JobRequest.@Nullable Key key) {
-    NewJob row = NewJob.unclaimed(event, key);
-    return writer
-        .submitNew(batch -> inserts.insertArrival(batch, row), row.payload().size())
-        .thenRun(() -> arrived(row));
+  /** Returns the relay for jobs whose transactions have committed in another database. */
+  public JobRelay relay() {
+    return new JobRelay(tables, this::arrived);
   }
 
   private void arrived(NewJob row) {

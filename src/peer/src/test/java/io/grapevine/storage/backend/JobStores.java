@@ -2,19 +2,24 @@ package io.grapevine.storage.backend;
 
 import static java.util.Objects.requireNonNull;
 
+import io.grapevine.coordination.JobRequest;
+import io.grapevine.job.JobEvent;
 import io.grapevine.ledger.Payee;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.JobStoreConfig;
 import io.grapevine.storage.jobs.SqlJobStore;
 import io.grapevine.storage.maintenance.FileRetention;
 import io.grapevine.storage.maintenance.ResultsQuota;
+import io.grapevine.storage.rows.JobInserts.NewJob;
 import io.grapevine.storage.rows.JobTables;
 import io.grapevine.storage.sql.Database;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Opens stores for tests, most of which need only the jobs of a {@link SqlBackend}. */
 public final class JobStores {
@@ -69,5 +74,14 @@ public final class JobStores {
   static FileRetention fileRetention(JobTables tables, JobStoreConfig config, InstantSource clock) {
     return new FileRetention(
         tables.database(), tables.files(), new ResultsQuota(tables, config, clock), config, clock);
+  }
+
+  /** Stores a job as an outbox does. */
+  static void relay(SqlJobStore store, JobEvent.Submitted job, JobRequest.@Nullable Key key) {
+    var _ =
+        store
+            .relay()
+            .store(store.relay().epoch(), List.of(NewJob.unclaimed(job, key)))
+            .orElseThrow();
   }
 }

@@ -1,5 +1,6 @@
 package io.grapevine.storage.backend;
 
+import static io.grapevine.storage.backend.JobStores.relay;
 import static io.grapevine.storage.backend.JobStores.storageOf;
 import static io.grapevine.storage.backend.StoredJobs.SELF;
 import static io.grapevine.storage.backend.StoredJobs.refused;
@@ -101,8 +102,8 @@ class PostgresLockedRowsTest {
   void lockedPredecessorBlocksOnlyItsOwnSuccessor() throws SQLException {
     finish(submitted(1), 1);
     finish(submitted(2), 2);
-    store.relay(submitted(3, "ada", options -> options.afterAny(List.of(job(1)))), null).join();
-    store.relay(submitted(4, "ada", options -> options.afterAny(List.of(job(2)))), null).join();
+    relay(store, submitted(3, "ada", options -> options.afterAny(List.of(job(1)))), null);
+    relay(store, submitted(4, "ada", options -> options.afterAny(List.of(job(2)))), null);
 
     lock(1);
     promote();
@@ -124,7 +125,7 @@ class PostgresLockedRowsTest {
             .toList();
 
     assertThat(store.enqueueAll(moreThanOnePass, List.of()).join()).hasSize(600);
-    store.relay(submitted(700, "ada", options -> options.afterAny(List.of(job(2)))), null).join();
+    relay(store, submitted(700, "ada", options -> options.afterAny(List.of(job(2)))), null);
     assertThat(List.of(promote(), promote(), promote()))
         .as("passes follow each other only until all arrivals were tried")
         .containsExactly(true, true, false);

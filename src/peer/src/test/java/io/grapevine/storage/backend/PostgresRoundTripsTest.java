@@ -1,5 +1,6 @@
 package io.grapevine.storage.backend;
 
+import static io.grapevine.storage.backend.JobStores.relay;
 import static io.grapevine.storage.backend.StoredJobs.SELF;
 import static io.grapevine.storage.backend.StoredJobs.submitted;
 import static io.grapevine.testing.JobSamples.START;
@@ -74,7 +75,7 @@ class PostgresRoundTripsTest {
       finishPredecessors(store);
       if (kind == Kind.ARRIVALS) {
         Digest request = Digest.of(new byte[1]);
-        jobs.forEach(it -> store.relay(it, new JobRequest.Key("k" + it.job(), request)).join());
+        jobs.forEach(it -> relay(store, it, new JobRequest.Key("k" + it.job(), request)));
       }
       statements.set(0);
 

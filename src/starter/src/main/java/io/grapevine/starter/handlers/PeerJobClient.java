@@ -248,10 +248,7 @@ public final class PeerJobClient implements JobClient, SmartLifecycle {
     if (requests.isEmpty() || transaction().isPresent()) {
       return requests.stream().map(this::submit).toList();
     }
-    parts
-        .get()
-        .transactions()
-        .ifPresent(it -> requests.forEach(it::requireNoSuspendedCancellation));
+    parts.get().transactions().ifPresent(it -> requests.forEach(it::prepareImmediateSubmission));
     return switch (callStore(() -> service().submitAll(requests))) {
       case BulkSubmission.Accepted(List<Job> all, var _) ->
           all.stream().map(job -> ClientViews.id(job.id())).toList();

@@ -8,7 +8,6 @@ import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import java.sql.Connection;
-import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
@@ -17,16 +16,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.core.PriorityOrdered;
-import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.jdbc.datasource.DataSourceUtils;
-import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
+import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -36,15 +34,22 @@ import org.springframework.util.Assert;
 /**
  * Enlists job submissions in the application's transactions, so that a job exists only if its
  * transaction commits. {@link DirectInsertion} is used if the store is in the application's
- * database, and {@link TransactionalOutbox} otherwise.
+ * database, and {@link TransactionalOutbox} otherwise. A call in any other transaction than one of
+ * the primary {@code DataSource} is refused, because a rollback could not undo it.
  *
  * <p>Cancellations and changes to schedules are only {@linkplain #defer deferred} in memory until
  * the commit. So a rollback discards them, but so does a crash right after the commit. Thread-safe.
  */
-public abstract sealed class JobTransactions permits DirectInsertion, TransactionalOutbox {
+public abstract sealed class JobTransactions
+    permits DirectInsertion, TransactionalOutbox, WithoutDatabase {
   private static final Logger LOG = LoggerFactory.getLogger(JobTransactions.class);
 
-  final DataSource dataSource;
+  static final String CANNOT_JOIN =
+      "This transaction is not one of the primary DataSource, so its rollback could not undo a"
+          + " change to jobs. Make the call in a transaction of that DataSource, or after the"
+          + " commit, as in a @TransactionalEventListener.";
+
+  private final @Nullable DataSource dataSource;
   final PeerCoordination peer;
 
   /** The jobs in open transactions, each with the thread that submitted it. */
@@ -52,6 +57,18 @@ public abstract sealed class JobTransactions permits DirectInsertion, Transactio
 
   /** The suspended transactions that have deferred a cancellation, with their threads. */
   private final Map<Transaction, Thread> suspendedCancellations = new ConcurrentHashMap<>();
+
+  /**
+   * The connections of suspended transactions. If another manager has suspended a transaction, its
+   * connection stays bound to the thread, but is not part of the inner transaction.
+   */
+  private final Set<ConnectionHolder> suspendedConnections = ConcurrentHashMap.newKeySet();
+
+  /**
+   * The open transactions of managers that do not use synchronization, such as those of JMS and
+   * Kafka, with their threads. Spring does not report them as active.
+   */
+  private final Map<TransactionExecution, Thread> unsynchronized = new ConcurrentHashMap<>();
 
   /**
    * A job submitted in a transaction. It may since have been rolled back to a savepoint that Spring
@@ -100,34 +117,54 @@ public abstract sealed class JobTransactions permits DirectInsertion, Transactio
     static final Savepoint START = new Savepoint(0, 0, null);
   }
 
-  JobTransactions(DataSource dataSource, PeerCoordination peer) {
+  JobTransactions(@Nullable DataSource dataSource, PeerCoordination peer) {
     this.dataSource = dataSource;
     this.peer = peer;
   }
 
   /**
-   * Submits a job in the caller's transaction, or immediately if no transaction includes the
-   * application's database. Returns the same response as a direct submission to the peer.
+   * Submits a job in the caller's transaction, or immediately if there is none. Returns the same
+   * response as a direct submission to the peer.
    */
   public Submission submit(JobRequest request) {
-    requireNoSuspendedCancellation(request);
     if (!isInTransaction()) {
+      prepareImmediateSubmission(request);
       return submitImmediately(request);
     }
+    requireNoSuspendedCancellation(request);
     if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
       throw new IllegalStateException("A job cannot be submitted in a read-only transaction.");
     }
     if (request.options().uniqueKey() != null) {
       transaction().use(Exclusive.UNIQUE_KEY);
     }
+    request.options().predecessors().forEach(this::requireNoUniqueKeyInTransaction);
     return submitInTransaction(request);
   }
+
+  private void requireNoUniqueKeyInTransaction(JobId predecessor) {
+    Added job = transaction().jobs.get(predecessor);
+    Assert.state(
+        job == null || job.entry().spec().options().uniqueKey() == null,
+        "A job cannot wait for a job of the same transaction that has a uniqueKey, because that one"
+            + " is cancelled after the commit if it is a duplicate. Leave out the uniqueKey, or"
+            + " submit both jobs after the commit.");
+  }
+
+  /** Must be called for a job that is submitted outside a transaction, before it is stored. */
+  public void prepareImmediateSubmission(JobRequest request) {
+    requireNoSuspendedCancellation(request);
+    awaitEarlierJobs(request);
+  }
+
+  /** Waits until the committed jobs that the new job must follow are in the store. */
+  void awaitEarlierJobs(JobRequest request) {}
 
   /**
    * Refuses a unique key if a transaction around the caller's, as with {@code REQUIRES_NEW}, will
    * cancel a job. See {@link Exclusive}.
    */
-  public void requireNoSuspendedCancellation(JobRequest request) {
+  private void requireNoSuspendedCancellation(JobRequest request) {
     Assert.state(
         request.options().uniqueKey() == null
             || !suspendedCancellations.containsValue(Thread.currentThread()),
@@ -163,10 +200,7 @@ public abstract sealed class JobTransactions permits DirectInsertion, Transactio
 
   abstract Submission submitInTransaction(JobRequest request);
 
-  /**
-   * Called after a commit, while the caller still holds its connection. It may wait for the store
-   * only if the jobs are too large to keep in memory.
-   */
+  /** Called after a commit, while the caller still holds its connection. It must not block. */
   abstract void committed(List<Added> jobs);
 
   /** Whether a job is not in the store yet, but may still be committed or relayed to it. */
@@ -208,17 +242,32 @@ public abstract sealed class JobTransactions permits DirectInsertion, Transactio
   }
 
   /**
-   * Returns a listener that tracks every commit. This is needed because Spring still reports the
-   * transaction as active during {@code afterCommit}, although a job submitted at that point would
-   * never be committed.
+   * Returns a listener that tracks every transaction from its start. This is needed because Spring
+   * still reports a transaction as active during {@code afterCommit}, although a job submitted at
+   * that point would never be committed.
    */
-  public TransactionExecutionListener commitListener() {
+  public TransactionExecutionListener listener() {
     return new TransactionExecutionListener() {
       @Override
-      public void beforeCommit(TransactionExecution execution) {
-        if (TransactionSynchronizationManager.isSynchronizationActive()) {
-          var _ = transaction();
+      public void afterBegin(TransactionExecution execution, @Nullable Throwable failure) {
+        if (failure != null) {
+          return;
         }
+        if (TransactionSynchronizationManager.isSynchronizationActive()) {
+          transaction().isTracked = true;
+        } else {
+          unsynchronized.put(execution, Thread.currentThread());
+        }
+      }
+
+      @Override
+      public void afterCommit(TransactionExecution execution, @Nullable Throwable failure) {
+        unsynchronized.remove(execution);
+      }
+
+      @Override
+      public void afterRollback(TransactionExecution execution, @Nullable Throwable failure) {
+        unsynchronized.remove(execution);
       }
     };
   }
@@ -244,6 +293,18 @@ public abstract sealed class JobTransactions permits DirectInsertion, Transactio
     private @Nullable Exclusive exclusive;
     private boolean isCommitted;
 
+    /** Whether the listener has seen this transaction begin, so that its commit will be noticed. */
+    private boolean isTracked;
+
+    /** Null unless this is a transaction of the primary {@code DataSource}. */
+    private final @Nullable ConnectionHolder connection;
+
+    Transaction() {
+      ConnectionHolder bound =
+          dataSource == null ? null : SpringTransactions.managedConnection(dataSource);
+      connection = bound == null || suspendedConnections.contains(bound) ? null : bound;
+    }
+
     void use(Exclusive call) {
       Assert.state(exclusive == null || exclusive == call, Exclusive.ADVICE);
       exclusive = call;
@@ -251,6 +312,7 @@ public abstract sealed class JobTransactions permits DirectInsertion, Transactio
 
     @Override
     public void suspend() {
+      Optional.ofNullable(connection).ifPresent(suspendedConnections::add);
       if (exclusive == Exclusive.CANCELLATION && !isCommitted) {
         suspendedCancellations.put(this, Thread.currentThread());
       }
@@ -258,6 +320,7 @@ public abstract sealed class JobTransactions permits DirectInsertion, Transactio
 
     @Override
     public void resume() {
+      Optional.ofNullable(connection).ifPresent(suspendedConnections::remove);
       suspendedCancellations.remove(this);
     }
 
@@ -319,7 +382,7 @@ public abstract sealed class JobTransactions permits DirectInsertion, Transactio
           if (!isCommitted) {
             // These jobs were submitted after the commit. That went unnoticed because the
             // transaction manager is not a bean and so has no listener. Commit them now.
-            new JdbcTemplate(dataSource)
+            new JdbcTemplate(requireNonNull(dataSource))
                 .execute(
                     (Connection late) -> {
                       late.commit();
@@ -340,35 +403,26 @@ public abstract sealed class JobTransactions permits DirectInsertion, Transactio
   }
 
   /**
-   * Whether this thread's statements are part of a transaction.
+   * Whether the caller is in an open transaction of the primary {@code DataSource}.
    *
-   * @throws IllegalStateException if that cannot be determined
+   * @throws IllegalStateException if the caller is in any other open transaction
    */
   public boolean isInTransaction() {
-    // After the commit, Spring clears the synchronization before it releases the connection.
-    if (!TransactionSynchronizationManager.isActualTransactionActive()
-        || !TransactionSynchronizationManager.isSynchronizationActive()
-        || transaction().isCommitted) {
+    boolean isSynchronized = TransactionSynchronizationManager.isSynchronizationActive();
+    if (!TransactionSynchronizationManager.isActualTransactionActive()) {
+      Assert.state(
+          isSynchronized || !unsynchronized.containsValue(Thread.currentThread()), CANNOT_JOIN);
       return false;
     }
-    boolean isBound =
-        TransactionSynchronizationManager.hasResource(
-            dataSource instanceof TransactionAwareDataSourceProxy proxy
-                ? requireNonNull(proxy.getTargetDataSource())
-                : dataSource);
-    Connection connection = DataSourceUtils.getConnection(dataSource);
-    try {
-      if (!isBound && !connection.getAutoCommit()) {
-        throw new IllegalStateException(
-            "This transaction may not include the primary DataSource, so a change to jobs might"
-                + " never be committed. Make the call in a transaction on that DataSource, or"
-                + " outside a transaction.");
-      }
-      return !connection.getAutoCommit();
-    } catch (SQLException broken) {
-      throw new DataAccessResourceFailureException("The connection is broken", broken);
-    } finally {
-      DataSourceUtils.releaseConnection(connection, dataSource);
+    // After the commit, Spring clears the synchronization before it releases the connection.
+    if (!isSynchronized || transaction().isCommitted) {
+      return false;
     }
+    if (transaction().connection != null) {
+      return true;
+    }
+    Assert.state(
+        !transaction().isTracked && SpringTransactions.isInAfterCommitCallback(), CANNOT_JOIN);
+    return false;
   }
 }

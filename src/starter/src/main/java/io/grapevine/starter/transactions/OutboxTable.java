@@ -42,9 +42,6 @@ import tools.jackson.databind.json.JsonMapper;
 public final class OutboxTable {
   private static final Logger LOG = LoggerFactory.getLogger(OutboxTable.class);
 
-  /** Maximum number of ids per query or statement. */
-  public static final int PAGE = 200;
-
   private static final String NAME = "grapevine_outbox";
 
   private static final Map<String, String> BYTES_TYPES =
@@ -72,7 +69,6 @@ public final class OutboxTable {
   /** Ignores rows for other stores than the one with the given id. */
   public OutboxTable(DataSource dataSource, String storeId) {
     JdbcTemplate template = new JdbcTemplate(dataSource);
-    template.setMaxRows(PAGE);
     this.dataSource = dataSource;
     this.batches = new NamedParameterJdbcTemplate(template);
     this.sql = JdbcClient.create(template);
@@ -163,17 +159,26 @@ public final class OutboxTable {
     return row("id", job.toString());
   }
 
-  /**
-   * Returns up to {@link #PAGE} job ids after {@code last}, oldest first. Null returns the first
-   * page.
-   */
-  public List<JobId> idsAfter(@Nullable JobId last) {
-    return sql.sql(
-            "SELECT id FROM " + NAME + " WHERE store_id = :store AND id > :after ORDER BY id")
+  /** Returns the ids of the oldest jobs, in order. */
+  public List<JobId> firstIds(int limit) {
+    return sql.sql("SELECT id FROM " + NAME + " WHERE store_id = :store ORDER BY id")
+        .withMaxRows(limit)
         .param("store", storeId)
-        .param("after", last == null ? "0" : last.toString())
-        .query((row, _) -> new JobId(UUID.fromString(row.getString("id"))))
+        .query(OutboxTable::id)
         .list();
+  }
+
+  /** Returns the ids that are not greater than the given one. */
+  Set<JobId> idsUpTo(JobId last) {
+    return sql.sql("SELECT id FROM " + NAME + " WHERE store_id = :store AND id <= :last")
+        .param("store", storeId)
+        .param("last", last.toString())
+        .query(OutboxTable::id)
+        .set();
+  }
+
+  private static JobId id(ResultSet row, int number) throws SQLException {
+    return new JobId(UUID.fromString(row.getString("id")));
   }
 
   private Optional<Row> row(String column, String value) {

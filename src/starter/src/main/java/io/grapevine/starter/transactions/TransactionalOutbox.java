@@ -1,41 +1,28 @@
 package io.grapevine.starter.transactions;
 
+import io.grapevine.client.JobRejectedException;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
-import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.coordination.peer.Admission;
 import io.grapevine.coordination.peer.PeerCoordination;
+import io.grapevine.job.Concurrency;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
-import io.grapevine.job.JobSpec;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.starter.settings.OutboxProperties;
-import io.grapevine.starter.transactions.OutboxTable.Row;
 import io.grapevine.storage.jobs.SqlJobStore;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import java.util.stream.Gatherers;
-import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.slf4j.event.Level;
-import org.springframework.context.SmartLifecycle;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.dao.DataAccessResourceFailureException;
-import org.springframework.jdbc.datasource.DataSourceTransactionManager;
-import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
@@ -44,61 +31,19 @@ import org.springframework.util.function.SingletonSupplier;
  * <ol>
  *   <li>A submission validates the request, assigns the job id, and inserts a row on the caller's
  *       connection. The job exists only if that row is committed.
- *   <li>After the commit, the same thread reads its rows back and relays them to the store
- *       asynchronously. A job therefore starts immediately, and a row that was rolled back to a
- *       savepoint is not relayed.
- *   <li>Once a second, a sweep deletes the rows of stored jobs, and relays any rows left behind by
- *       a crash or a store outage.
+ *   <li>After the commit, the {@link OutboxRelay} moves the row to the store.
  * </ol>
  *
- * <p>A row may be relayed twice, by two instances or after a crash. This still creates only one
- * job, because the id is the store's primary key, and a job starts only after it is claimed from
- * the store. A job can run again only if it has no idempotency key, its instance crashes or takes
- * more than 2 s to delete the row, and the finished job is deleted before another sweep sees it in
- * the store.
+ * <p>The relay runs until this bean is destroyed, because handlers and other beans may still submit
+ * jobs while the application stops.
  */
-public final class TransactionalOutbox extends JobTransactions implements SmartLifecycle {
+public final class TransactionalOutbox extends JobTransactions
+    implements SmartInitializingSingleton, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(TransactionalOutbox.class);
-  private static final Duration SWEEP_INTERVAL = Duration.ofSeconds(1);
-
-  /**
-   * How long sweeps must have seen a row before they relay it. Until then it is left to the
-   * instance that submitted it, whose job may already have run and been deleted.
-   */
-  private static final Duration MIN_SWEEP_AGE = Duration.ofSeconds(2);
-
-  private static final Duration ARRIVAL_TIMEOUT = Duration.ofSeconds(5);
-
-  /** The total size of the payloads after which relaying waits for the store. */
-  private static final long MAX_BYTES_AHEAD = 16 << 20;
 
   private final OutboxTable table;
-  private final SqlJobStore store;
-
+  private final OutboxRelay relay;
   private final Supplier<Optional<String>> missingTable;
-
-  /**
-   * Runs the sweep in explicit transactions, since the application's connections may have
-   * auto-commit disabled.
-   */
-  private final TransactionTemplate transactions;
-
-  /** The jobs that are currently being written to the store. */
-  private final Map<JobId, CompletableFuture<Void>> relaying = new ConcurrentHashMap<>();
-
-  /** The jobs that are in the store, but whose outbox rows have not been deleted yet. */
-  private final Set<JobId> relayed = ConcurrentHashMap.newKeySet();
-
-  private final PeriodicTask sweeper =
-      PeriodicTask.every(SWEEP_INTERVAL, "grapevine-outbox", this::sweep);
-
-  private volatile boolean isRunning;
-
-  /** Accessed only by the sweeper's thread. */
-  private boolean hasSweepFailed;
-
-  /** When a sweep first saw each row, as {@link System#nanoTime}. Only the sweeper accesses it. */
-  private Map<JobId, Long> firstSeen = Map.of();
 
   public TransactionalOutbox(
       DataSource dataSource,
@@ -107,9 +52,7 @@ public final class TransactionalOutbox extends JobTransactions implements SmartL
       PeerCoordination peer,
       SqlJobStore store) {
     super(dataSource, peer);
-    this.store = store;
     this.table = table;
-    this.transactions = new TransactionTemplate(new DataSourceTransactionManager(dataSource));
     // Prepare the table as late as possible, since the application's migrations may create it.
     this.missingTable =
         SingletonSupplier.of(
@@ -121,11 +64,26 @@ public final class TransactionalOutbox extends JobTransactions implements SmartL
                     "The outbox cannot be prepared", unreachable);
               }
             });
+    this.relay =
+        new OutboxRelay(
+            dataSource, table, () -> missingTable.get().isEmpty(), this::isPending, peer, store);
+  }
+
+  @Override
+  void awaitEarlierJobs(JobRequest request) {
+    request.options().predecessors().forEach(this::awaitArrival);
+    Concurrency key = request.options().concurrency();
+    if (key != null && !relay.awaitArrivalsOf(key.key())) {
+      throw new JobRejectedException(
+          JobRejectedException.Reason.UNAVAILABLE,
+          "This job could overtake jobs with its concurrency key that are still in the outbox."
+              + " Retry later, or submit it in a transaction.",
+          Duration.ofSeconds(1));
+    }
   }
 
   @Override
   Submission submitImmediately(JobRequest request) {
-    request.options().predecessors().forEach(this::awaitArrival);
     return request.key().flatMap(this::recall).orElseGet(() -> peer.submit(request));
   }
 
@@ -188,158 +146,27 @@ public final class TransactionalOutbox extends JobTransactions implements SmartL
 
   @Override
   public void awaitArrival(JobId job) {
-    CompletableFuture<Void> arrival = relaying.get(job);
-    if (arrival != null) {
-      awaitBriefly(arrival);
-    }
+    relay.awaitArrival(job);
   }
 
   @Override
   public void awaitArrivals() {
-    awaitBriefly(CompletableFuture.allOf(relaying.values().toArray(CompletableFuture<?>[]::new)));
-  }
-
-  private static void awaitBriefly(CompletableFuture<Void> arrival) {
-    arrival.copy().completeOnTimeout(null, ARRIVAL_TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
+    relay.awaitArrivals();
   }
 
   @Override
   void committed(List<Added> jobs) {
-    try {
-      relayAll(jobs.stream().map(job -> job.entry().job()).toList());
-    } catch (RuntimeException failed) {
-      LOG.debug("Relaying a transaction's jobs failed; the next sweep will retry", failed);
-    }
-  }
-
-  private static Stream<List<JobId>> pages(Collection<JobId> jobs) {
-    return List.copyOf(jobs).stream().gather(Gatherers.windowFixed(OutboxTable.PAGE));
-  }
-
-  /**
-   * Relays these jobs in order, no faster than the store writes them. If the store is failing, the
-   * rest is left to a later sweep.
-   */
-  private void relayAll(List<JobId> jobs) {
-    long bytes = 0;
-    for (int i = 0; i < jobs.size(); i++) {
-      if (bytes > MAX_BYTES_AHEAD) {
-        awaitArrival(jobs.get(i - 1));
-        if (!store.health().works()) {
-          return;
-        }
-        bytes = 0;
-      }
-      Optional<Row> row = table.find(jobs.get(i));
-      row.ifPresent(this::relay);
-      bytes += row.map(it -> it.job().payload().size()).orElse(0L);
-    }
-  }
-
-  /** Relays a job to the store asynchronously. If the store rejects it, a later sweep retries. */
-  private void relay(Row row) {
-    JobId id = row.job().id();
-    CompletableFuture<Void> done = new CompletableFuture<>();
-    if (!hasPredecessorInOutbox(row.job()) && relaying.putIfAbsent(id, done) == null) {
-      JobEvent.Submitted entry = peer.admission().entry(row.job());
-      var _ =
-          store
-              .relay(entry, row.key())
-              .thenRun(
-                  () -> {
-                    relayed.add(id);
-                    peer.stored(List.of(entry));
-                  })
-              .whenComplete(
-                  (_, _) -> {
-                    relaying.remove(id);
-                    done.complete(null);
-                  });
-    }
-  }
-
-  /**
-   * Whether a predecessor of the job is still in the outbox. The job must wait, or the store would
-   * treat that predecessor as deleted.
-   */
-  private boolean hasPredecessorInOutbox(JobSpec job) {
-    return job.options().predecessors().stream()
-        .anyMatch(other -> !relaying.containsKey(other) && isPending(other) && !isStored(other));
-  }
-
-  private boolean isStored(JobId job) {
-    return peer.store().find(job).isPresent();
-  }
-
-  private void sweep() {
-    try {
-      if (missingTable.get().isEmpty()) {
-        deleteRelayed();
-        relayLeftBehind();
-      }
-      hasSweepFailed = false;
-    } catch (RuntimeException failed) {
-      LOG.atLevel(hasSweepFailed ? Level.DEBUG : Level.WARN)
-          .log("The outbox sweep failed and will be retried every second: {}", failed.toString());
-      hasSweepFailed = true;
-    }
-  }
-
-  private void deleteRelayed() {
-    for (List<JobId> page : pages(relayed).toList()) {
-      transactions.executeWithoutResult(_ -> table.delete(page));
-      page.forEach(relayed::remove);
-    }
-  }
-
-  private void relayLeftBehind() {
-    long now = System.nanoTime();
-    Map<JobId, Long> seen = new HashMap<>();
-    List<JobId> page = table.idsAfter(null);
-    while (isRunning && !page.isEmpty()) {
-      page.forEach(job -> seen.put(job, firstSeen.getOrDefault(job, now)));
-      List<JobId> left =
-          page.stream()
-              .filter(job -> now - seen.getOrDefault(job, now) >= MIN_SWEEP_AGE.toNanos())
-              .filter(job -> !super.isPending(job))
-              .filter(job -> !relaying.containsKey(job) && !relayed.contains(job))
-              .toList();
-      left.stream().filter(this::isStored).forEach(relayed::add);
-      // A row that the store rejects stays in the table, but does not block later rows.
-      relayAll(left.stream().filter(job -> !relayed.contains(job)).toList());
-      if (!left.isEmpty()) {
-        awaitArrival(left.getLast());
-      }
-      page = table.idsAfter(page.getLast());
-    }
-    firstSeen = seen;
+    relay.committed(jobs.stream().map(job -> job.entry().spec()).toList());
   }
 
   @Override
-  public void start() {
-    isRunning = true;
+  public void afterSingletonsInstantiated() {
     missingTable.get().ifPresent(LOG::warn);
-    sweeper.start();
-  }
-
-  /**
-   * Stops relaying. Any remaining rows are relayed by another instance, or after the next startup.
-   */
-  @Override
-  public void stop() {
-    isRunning = false;
-    sweeper.close();
-    awaitArrivals();
-    sweep();
+    relay.start();
   }
 
   @Override
-  public boolean isRunning() {
-    return isRunning;
-  }
-
-  @Override
-  public boolean isPauseable() {
-    return false;
+  public void close() {
+    relay.close();
   }
 }

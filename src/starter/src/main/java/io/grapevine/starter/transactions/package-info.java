@@ -1,7 +1,7 @@
 /**
  * Makes a job part of the application's transaction. {@link
- * io.grapevine.starter.transactions.JobTransactions} has two subclasses. One inserts into the store
- * directly, and the other into an outbox in the application's database.
+ * io.grapevine.starter.transactions.JobTransactions} inserts it either into the store directly, or
+ * into an outbox in the application's database.
  */
 @NullMarked
 package io.grapevine.starter.transactions;
