@@ -27,7 +27,6 @@ import io.grapevine.work.runner.HandlerCatalog;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -106,7 +105,7 @@ class EmbeddedConfiguration {
                 beans.getBean(Peer.class).coordination(),
                 beans.getBean(Peer.class).backend().queues(),
                 beans.getBean(Peer.class).schedules(),
-                Optional.ofNullable(beans.getBeanProvider(JobTransactions.class).getIfAvailable()),
+                beans.getBean(JobTransactions.class),
                 beans.getBean(Payloads.class),
                 beans.getBean(HandlerCatalog.class),
                 beans.getBean(JobProperties.class),

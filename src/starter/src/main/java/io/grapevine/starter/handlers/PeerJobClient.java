@@ -94,17 +94,12 @@ public final class PeerJobClient implements JobClient, SmartLifecycle {
 
   private volatile boolean stopped;
 
-  /**
-   * The client's dependencies.
-   *
-   * @param transactions the support for the application's transactions, or empty if it has no
-   *     database
-   */
+  /** The client's dependencies. */
   public record Parts(
       PeerCoordination coordination,
       Queues queues,
       ScheduleService schedules,
-      Optional<JobTransactions> transactions,
+      JobTransactions transactions,
       Payloads payloads,
       HandlerCatalog handlers,
       JobProperties limits,
@@ -216,7 +211,7 @@ public final class PeerJobClient implements JobClient, SmartLifecycle {
 
   /** Returns the support for transactions if the caller is in one that submissions join. */
   Optional<JobTransactions> transaction() {
-    return parts.get().transactions().filter(JobTransactions::isInTransaction);
+    return Optional.of(parts.get().transactions()).filter(JobTransactions::isInTransaction);
   }
 
   /** Changes a schedule now, or after the commit of the caller's transaction. */
@@ -227,13 +222,7 @@ public final class PeerJobClient implements JobClient, SmartLifecycle {
   }
 
   JobId submit(JobRequest request) {
-    Optional<JobTransactions> transactions = parts.get().transactions();
-    return accepted(
-        callStore(
-            () ->
-                transactions.isEmpty()
-                    ? service().submit(request)
-                    : transactions.get().submit(request)));
+    return accepted(callStore(() -> parts.get().transactions().submit(request)));
   }
 
   @Override
@@ -248,7 +237,7 @@ public final class PeerJobClient implements JobClient, SmartLifecycle {
     if (requests.isEmpty() || transaction().isPresent()) {
       return requests.stream().map(this::submit).toList();
     }
-    parts.get().transactions().ifPresent(it -> requests.forEach(it::prepareImmediateSubmission));
+    requests.forEach(parts.get().transactions()::prepareImmediateSubmission);
     return switch (callStore(() -> service().submitAll(requests))) {
       case BulkSubmission.Accepted(List<Job> all, var _) ->
           all.stream().map(job -> ClientViews.id(job.id())).toList();
@@ -318,11 +307,7 @@ public final class PeerJobClient implements JobClient, SmartLifecycle {
   }
 
   private void requireCommitted(JobId id, String action) {
-    if (parts
-        .get()
-        .transactions()
-        .filter(it -> it.awaitsCommitOfCaller(internal(id)))
-        .isPresent()) {
+    if (parts.get().transactions().awaitsCommitOfCaller(internal(id))) {
       throw new IllegalStateException(
           "Job %s is not available until this transaction has ended. %s afterwards, as in a @TransactionalEventListener."
               .formatted(id, action));
@@ -330,7 +315,7 @@ public final class PeerJobClient implements JobClient, SmartLifecycle {
   }
 
   private void awaitArrival(JobId id) {
-    parts.get().transactions().ifPresent(it -> it.awaitArrival(internal(id)));
+    parts.get().transactions().awaitArrival(internal(id));
   }
 
   @Override
@@ -403,7 +388,7 @@ public final class PeerJobClient implements JobClient, SmartLifecycle {
   }
 
   private boolean isPending(JobId id) {
-    return parts.get().transactions().filter(it -> it.isPending(internal(id))).isPresent();
+    return parts.get().transactions().isPending(internal(id));
   }
 
   private JobResult resultOf(Job job, Outcome outcome) {
@@ -563,7 +548,7 @@ public final class PeerJobClient implements JobClient, SmartLifecycle {
   }
 
   JobPage list(JobQuery query) {
-    parts.get().transactions().ifPresent(JobTransactions::awaitArrivals);
+    parts.get().transactions().awaitArrivals();
     return callStore(() -> service().store().list(query));
   }
 
