@@ -29,6 +29,7 @@ class ProtectedResultsIT {
 
   private Deployment deployment;
   private List<String> jobs;
+  private String dead;
 
   @BeforeEach
   void fillTheLimit(@TempDir Path data) {
@@ -44,6 +45,8 @@ class ProtectedResultsIT {
             "--grapevine.access.keys.bob.right=submit",
             "--grapevine.access.keys.boss.key=" + ADMIN,
             "--grapevine.access.keys.boss.right=admin"));
+    String expiring = "{\"type\":\"unserved\",\"payload\":1,\"timeout\":\"10ms\"}";
+    dead = deployment.post(PEER, "jobs", ADA, expiring, "Prefer", "wait=60").path("id").asString();
     jobs = Stream.of("x", "y", "z").map(this::largeResult).toList();
     await().atMost(PATIENCE).until(() -> submit(ADA).statusCode() == 429);
   }
@@ -64,6 +67,13 @@ class ProtectedResultsIT {
 
     assertThat(answer.path("items").findValuesAsString("id")).isEqualTo(jobs);
     await().atMost(PATIENCE).until(() -> submit(ADA).statusCode() == 202);
+  }
+
+  @Test
+  void deadJobCanBeRetriedAtTheLimit() {
+    JsonNode retry = deployment.post(PEER, "jobs/" + dead + "/retry", ADA, "");
+
+    assertThat(retry.path("retryOf").asString()).isEqualTo(dead);
   }
 
   @Test

@@ -96,7 +96,11 @@ final class Quotas {
     return charge(
         request.client(),
         fileBytes,
-        checkCapacity(request.client(), added, fileBytes)
+        // A retry is exempt, because releasing dead jobs to make space would give up their
+        // payloads.
+        refusalOfOveruse(request.client())
+            .filter(_ -> request.options().retryOf() == null)
+            .or(() -> checkCapacity(request.client(), added, fileBytes))
             .or(() -> useRate(request.client(), requests.size())));
   }
 
@@ -107,7 +111,11 @@ final class Quotas {
   Optional<Submission> refusal(String client, Blob upload) {
     long bytes = files.newBytes(client, Stream.of(upload));
     return charge(
-        client, bytes, refusalOfSize(bytes).or(() -> checkCapacity(client, Size.ZERO, bytes)));
+        client,
+        bytes,
+        refusalOfSize(bytes)
+            .or(() -> refusalOfOveruse(client))
+            .or(() -> checkCapacity(client, Size.ZERO, bytes)));
   }
 
   /** Returns a refusal if the given size would exceed the limits even with an empty queue. */
@@ -137,10 +145,6 @@ final class Quotas {
    * against the disk and store limits only if the request adds more files.
    */
   private Optional<Submission> checkCapacity(String client, Size added, long fileBytes) {
-    Optional<Overuse> results = overuse.apply(client);
-    if (results.isPresent()) {
-      return results.map(Quotas::refusalOfOveruse);
-    }
     Size used = queue.size(client).plus(added);
     long usedByFiles = files.neededBytes(client) + fileBytes;
     long available = disk.get().forNewJobs();
@@ -169,7 +173,11 @@ final class Quotas {
         : Optional.empty();
   }
 
-  private static Submission refusalOfOveruse(Overuse results) {
+  private Optional<Submission> refusalOfOveruse(String client) {
+    return overuse.apply(client).map(Quotas::explain);
+  }
+
+  private static Submission explain(Overuse results) {
     return new Submission.OverQuota(
         ("Finished jobs fill this store's limit of %s bytes, and %s bytes of them are this"
              + " client's. They are kept for %s so that their results can be fetched. Release the"

@@ -343,7 +343,7 @@ public final class SqlJobStore implements JobStore {
         };
     JobDeletions.Deletion step = database.call(deletion);
     maintenance.counts().deadJobsChanged();
-    maintenance.quota().recordShrinking();
+    maintenance.quota().recordChange();
     step.deleted().forEach(cache::remove);
     signals.wake();
     return step;
@@ -357,8 +357,8 @@ public final class SqlJobStore implements JobStore {
   @Override
   public void release(List<JobId> jobs) {
     StoreFailures.await(writer.submit(batch -> tables.files().release(batch, jobs)), WRITE_TIMEOUT);
-    maintenance.quota().recordShrinking();
-    // Run retention now, so that the freed quota is available to the client's next submission.
+    maintenance.quota().recordChange();
+    // Run retention now, so that the released files do not count at the client's next submission.
     maintenance.fileRetention().applySoon();
   }
 

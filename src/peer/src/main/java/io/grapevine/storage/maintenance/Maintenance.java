@@ -22,5 +22,8 @@ public record Maintenance(
     long bytes = job.spec().payload().inlineSize() + Math.min(result, Bytes.MAX_PIECE);
     retention.recordGrowth(bytes);
     quota.recordGrowth(bytes);
+    if (job.isParent() && job.spec().parent() == null) {
+      quota.recordChange(); // All jobs of the tree count from now on.
+    }
   }
 }

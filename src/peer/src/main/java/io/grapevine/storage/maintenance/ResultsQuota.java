@@ -61,7 +61,7 @@ public final class ResultsQuota implements AutoCloseable {
    */
   private final LongAdder grownBytes = new LongAdder();
 
-  private volatile boolean hasShrunk;
+  private volatile boolean isOutdated;
   private volatile Instant countedAt = Instant.EPOCH;
   private volatile Duration countTook = Duration.ZERO;
 
@@ -93,7 +93,7 @@ public final class ResultsQuota implements AutoCloseable {
     ProtectedBytes fullest = fullest();
     Duration age = Duration.between(countedAt, clock.instant()).abs();
     if (fullest.ratio() >= 1
-        || hasShrunk
+        || isOutdated
         || grownBytes.sum() > smallestLimit() / CHANGE_DIVISOR
         || age.compareTo(config.keptAtLeast().dividedBy(CHANGE_DIVISOR)) > 0) {
       count();
@@ -106,7 +106,7 @@ public final class ResultsQuota implements AutoCloseable {
       long begin = System.nanoTime();
       Instant now = clock.instant();
       countedAt = Instant.EPOCH; // If this count fails, the next pass repeats it.
-      hasShrunk = false;
+      isOutdated = false;
       grownBytes.reset();
       Map<String, Long> bytes = new HashMap<>();
       RowCallbackHandler add =
@@ -139,12 +139,16 @@ public final class ResultsQuota implements AutoCloseable {
 
   private synchronized void setRows(ProtectedBytes counted) {
     rows = counted;
-    budgets = List.of(files.plus(rows.byClient()), rows);
+    publish();
   }
 
   /** Sets the size of the protected files, and the current limit on results. */
   synchronized void setFiles(ProtectedBytes counted) {
     files = counted;
+    publish();
+  }
+
+  private void publish() {
     budgets = List.of(files.plus(rows.byClient()), rows);
   }
 
@@ -153,9 +157,9 @@ public final class ResultsQuota implements AutoCloseable {
     grownBytes.add(bytes + JobTables.ROW_BYTES);
   }
 
-  /** Records that a client has released or deleted jobs. Does not block. */
-  public void recordShrinking() {
-    hasShrunk = true;
+  /** Records a change of unknown size, such as a release or the end of a tree. Does not block. */
+  public void recordChange() {
+    isOutdated = true;
   }
 
   /**
@@ -164,7 +168,7 @@ public final class ResultsQuota implements AutoCloseable {
    */
   public Optional<Overuse> overuseOf(String client) {
     Optional<Overuse> overuse = latestOveruseOf(client);
-    if (overuse.isEmpty() || !hasShrunk || countTook.compareTo(QUICK) >= 0) {
+    if (overuse.isEmpty() || !isOutdated || countTook.compareTo(QUICK) >= 0) {
       return overuse;
     }
     StoreFailures.run(this::count);
