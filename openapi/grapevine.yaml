@@ -3537,8 +3537,8 @@ components:
         job:
           anyOf: [{$ref: "#/components/schemas/JobSubmission"}, {type: "null"}]
           description: >-
-            The job to submit, with defaults filled in and secrets masked as ***. Like cron, zone and every, it is null
-            if the stored schedule is corrupt.
+            The job to submit, with secrets masked as ***. Defaults are filled in, except those that a worker may
+            declare. Like cron, zone and every, it is null if the stored schedule is corrupt.
         submitter:
           type: string
           description: Name of the client that owns the schedule and its jobs.

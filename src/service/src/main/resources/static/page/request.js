@@ -15,6 +15,8 @@ export async function optionsOf(job) {
   const values = {
     ...job,
     labels,
+    // As an option of the copy, the default would override a worker's AT_MOST_ONCE.
+    delivery: job.delivery === 'AT_LEAST_ONCE' ? null : job.delivery,
     runAt: Date.parse(job.runAt) > now() ? job.runAt : null,
   };
   return Object.fromEntries(

@@ -143,6 +143,18 @@ public final class OptionRules {
     return options.toBuilder().declarable(declarable).build();
   }
 
+  /** Unsets the defaults that a worker's {@link Declaration} may change. */
+  public static JobOptions withoutDeclarable(JobOptions options) {
+    Set<Change> open = declarable(options);
+    boolean areAttemptsOpen =
+        open.contains(Change.MAX_ATTEMPTS) || open.contains(Change.FEWER_ATTEMPTS);
+    return options.toBuilder()
+        .maxAttempts(areAttemptsOpen ? null : options.maxAttempts())
+        .backoff(open.contains(Change.BACKOFF) ? null : options.backoff())
+        .attemptTimeout(open.contains(Change.ATTEMPT_TIMEOUT) ? null : options.attemptTimeout())
+        .build();
+  }
+
   private static Set<Change> declarable(JobOptions options) {
     Set<Change> declarable = EnumSet.noneOf(Change.class);
     declarable.addAll(Objects.requireNonNullElse(options.declarable(), Set.of()));

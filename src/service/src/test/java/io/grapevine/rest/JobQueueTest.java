@@ -511,6 +511,19 @@ class JobQueueTest {
   }
 
   @Test
+  void scheduleThatIsPutBackLeavesItsDefaultsOpenToDeclarations() {
+    String path = "schedules/open";
+    String schedule = "{'every':'45m','job':{'type':'echo','payload':1,'attemptTimeout':'1m'}}";
+
+    JsonNode shown = call(ADA, "PUT", path, call(ADA, "PUT", path, schedule, 201).toString(), 200);
+
+    assertThat(shown.path("job").hasNonNull("maxAttempts")).isFalse();
+    assertThat(shown.path("job").hasNonNull("delivery")).isFalse();
+    assertThat(text(shown, "/job/attemptTimeout")).isEqualTo("PT1M");
+    call(ADA, "DELETE", path, "", 204);
+  }
+
+  @Test
   void scheduleCanBeCreatedPausedAndFiresInItsZone() {
     String path = "schedules/tokyo";
     String schedule =

@@ -12,6 +12,7 @@ import io.grapevine.job.Delivery;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.Labels;
+import io.grapevine.job.OptionRules;
 import io.grapevine.job.Priority;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.selection.Requirements;
@@ -108,6 +109,23 @@ public record JobSubmission(
    * @param known the job's options; null if only its outcome is known
    */
   static JobSubmission of(WorkType type, @Nullable RawJson payload, @Nullable JobOptions known) {
+    return of(type, payload, known, known == null ? null : known.delivery());
+  }
+
+  /**
+   * Like {@link #of(WorkType, RawJson, JobOptions)}, but leaves out the defaults that a worker's
+   * declaration may change. They would become the job's own options if a client submitted the
+   * result again.
+   */
+  static JobSubmission template(WorkType type, RawJson payload, JobOptions options) {
+    return of(type, payload, OptionRules.withoutDeclarable(options), options.namedDelivery());
+  }
+
+  private static JobSubmission of(
+      WorkType type,
+      @Nullable RawJson payload,
+      @Nullable JobOptions known,
+      @Nullable Delivery delivery) {
     JobOptions options = requireNonNullElse(known, JobOptions.DEFAULTS);
     BackoffPolicy backoff = options.backoff();
     Concurrency concurrency = options.concurrency();
@@ -117,7 +135,7 @@ public record JobSubmission(
         options.labels(),
         options.timeout(),
         options.maxAttempts(),
-        known == null ? null : known.delivery(),
+        delivery,
         RequirementsView.of(options.requirements()),
         known == null ? null : known.priority(),
         options.attemptTimeout(),

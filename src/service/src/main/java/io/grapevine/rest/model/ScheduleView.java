@@ -36,7 +36,7 @@ public record ScheduleView(
 
   private static JobSubmission template(JobSpec job, WorkCatalog catalog) {
     byte[] payload = catalog.withoutSecrets(job.type(), job.payload()).bytes().array();
-    return JobSubmission.of(job.type(), RawJson.of(payload), job.options());
+    return JobSubmission.template(job.type(), RawJson.of(payload), job.options());
   }
 
   /**
