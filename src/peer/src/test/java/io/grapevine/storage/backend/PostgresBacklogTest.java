@@ -70,6 +70,8 @@ class PostgresBacklogTest {
       INSERT INTO file_uses SELECT id, CASE WHEN due_at % 2 = 0 THEN id(7) ELSE id END, 'RESULT', client, 1, '', 1, 2, due_at, parent
         FROM jobs;
       INSERT INTO client_files SELECT DISTINCT digest, client, state, since, size FROM file_uses;
+      UPDATE file_uses SET protected_since = since;
+      INSERT INTO downloads SELECT job, digest FROM file_uses;
       INSERT INTO changed_jobs SELECT id, 0 FROM jobs;
       INSERT INTO changed_files SELECT digest, client, 0 FROM client_files;
       INSERT INTO blobs SELECT DISTINCT digest, digest, 1, 1, 0, 0 FROM file_uses;
@@ -226,7 +228,7 @@ class PostgresBacklogTest {
       sql.execute(
           "VACUUM ANALYZE jobs, submissions, job_keys, unique_jobs, job_predecessors, job_links,"
               + " job_arrivals, queues, fan_outs, children, file_uses, blobs, blob_parts,"
-              + " client_files, changed_jobs, changed_files");
+              + " client_files, changed_jobs, changed_files, downloads");
       calls.forEach(call -> measure(call, shape + " with statistics"));
 
       runJobOfAnotherClient(database);
