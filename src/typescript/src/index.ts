@@ -389,7 +389,7 @@ export class Job<Result = unknown> {
     }
   }
 
-  /** Frees the quota used by this finished job's files, and lets the peer evict them when it needs disk space. */
+  /** Ends this finished job's protection, so the peer may delete it and its files when it needs the space. */
   async release(): Promise<void> {
     await this.#state();
     await this.#client.request(`${this.#path}/release`, { method: 'POST' });

@@ -33,10 +33,10 @@ public @interface JobHandler {
   String value();
 
   /**
-   * A cron expression with five fields as in a crontab, or six as in Spring. Each tick creates one job
-   * across all instances that share a store, and is skipped if the previous job has not finished. A
-   * scheduled method takes no payload. {@code "-"} disables the schedule. Placeholders such as
-   * {@code ${report.cron}} are resolved here and in the string attributes below.
+   * A cron expression with five fields as in a crontab, or six as in Spring. Each tick creates one
+   * job across all instances that share a store, and is skipped if the previous job has not
+   * finished. A scheduled method takes no payload. {@code "-"} disables the schedule. Placeholders
+   * such as {@code ${report.cron}} are resolved here and in the string attributes below.
    *
    * <p>The schedule fires only on a requester. A worker-only application refuses to start unless
    * the schedule is disabled.
@@ -62,9 +62,9 @@ public @interface JobHandler {
 
   /**
    * The maximum number of attempts, ten by default. This attribute and the following ones are
-   * defaults for this application's jobs and schedules, and a {@link JobBuilder} can override them.
-   * These attributes take precedence over the queue's defaults. They have no effect in a
-   * worker-only application, which logs at startup how to set them on the queue.
+   * defaults for the handler's jobs and schedules, and a {@link JobBuilder} can override them. On a
+   * requester that has this handler, they take precedence over the queue's defaults. A remote
+   * worker declares its attempts, backoff and attempt timeout in its bids.
    */
   int maxAttempts() default 0;
 

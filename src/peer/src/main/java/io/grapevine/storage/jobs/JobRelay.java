@@ -92,7 +92,7 @@ public final class JobRelay {
             batch.queryAll(
                 ids.stream().map(id -> insert.with("name", receipt(id))).toList(),
                 (row, _) -> row.getString("name")));
-    // Earlier releases stored their jobs without receipts.
+    // A job that was stored before the upgrade to schema 9 has no receipt.
     Set<JobId> known =
         Set.copyOf(batch.query(sql.get("known_jobs").with("ids", ids), JobTables::id));
     List<NewJob> added = new ArrayList<>();

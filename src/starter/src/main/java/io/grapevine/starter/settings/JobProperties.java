@@ -21,11 +21,11 @@ import org.springframework.util.unit.DataSize;
  *     each work type may still run one
  * @param maxWaiting maximum number of unfinished jobs in the store, whether due or not; additional
  *     jobs get a 503
- * @param maxWaitingSize maximum total size of unfinished jobs' payloads and of files that cannot be
- *     deleted yet; additional jobs get a 503
+ * @param maxWaitingSize maximum total size of unfinished jobs' payloads and files, and of unused
+ *     uploads; additional jobs get a 503
  * @param maxClientWaiting maximum number of unfinished jobs per client; additional jobs get a 429
- * @param maxClientWaitingSize maximum total size, per client, of unfinished jobs' payloads and of
- *     files that cannot be deleted yet; additional jobs get a 429
+ * @param maxClientWaitingSize maximum total size, per client, of unfinished jobs' payloads and
+ *     files, and of unused uploads; additional jobs get a 429
  * @param clientRate maximum number of jobs per second per client, with bursts of twice that number;
  *     additional jobs get a 429
  * @param outcomesKept maximum number of outcomes in the ledger, capped at 10 000 in a temporary

@@ -29,7 +29,8 @@ import org.springframework.util.unit.DataSize;
  *     unless the job is released or has no result; a shorter kept-for or dead-kept-for takes
  *     precedence
  * @param maxKept maximum number of retained jobs that are not protected, applied separately to
- *     successful and unsuccessful jobs; the oldest are removed first
+ *     successful and unsuccessful jobs; the oldest of the client that has the most are removed
+ *     first
  * @param maxKeptSize maximum total size of retained jobs that are not protected, applied separately
  *     to successful jobs, to unsuccessful jobs, and to the files of successful jobs' payloads and
  *     of released jobs
