@@ -48,7 +48,11 @@ def pytest_addoption(parser):
     add("--lanes", type=int, default=20, help="stories that run side by side (default: %(default)s)")
     add("--replay", type=Path, metavar="FILE", help="play only this story, such as a shrunk one")
     add("--shrink-seconds", type=int, default=300, help="time for shrinking failed stories (default: %(default)s)")
-    add("--retention", choices=["age", "count"], help="keep finished jobs only for seconds, or only a few of them")
+    add(
+        "--retention",
+        choices=["age", "count", "protection"],
+        help="keep finished jobs only for seconds, only a few of them, or only the protected ones",
+    )
     add("--postgres", action="store_true", help="store the jobs in PostgreSQL instead of SQLite")
     add("--requesters", type=int, default=1, help="more than one need --postgres")
     add("--remote-worker", action="store_true", help="run the handlers in a peer that is not a requester")

@@ -17,8 +17,9 @@ from support.waiting import PATIENCE, wait_for
 
 NO_ANSWER = 0  # This stands for the HTTP status of a request that got no response.
 KEPT_FOR, DEAD_KEPT_FOR = 4, 12  # These are the seconds for which --retention=age keeps a series.
+KEPT_AT_LEAST = 45  # These are the seconds of --retention=protection, which outlast the 30 s between two passes.
 TABLES_OF_JOBS = """jobs submissions fan_outs children job_predecessors job_links unique_jobs job_labels job_logs
-job_arrivals callbacks worker_results file_uses client_files""".split()
+job_arrivals callbacks worker_results file_uses client_files downloads""".split()
 
 
 def key_of(client):
@@ -46,6 +47,9 @@ class Cluster:
         assert options.postgres or options.requesters == 1, "Several requesters need --postgres."
         self.options = options
         self.folder = folder
+        # Retention runs every 2 s in a temporary store, and every 30 s in a durable one.
+        self.is_temporary = options.retention in ("age", "count") and not options.postgres and not options.kill_every
+        self.max_kept = {"count": options.lanes, "protection": 1}.get(options.retention)
         self.endpoint = cleanup.enter_context(Endpoint())
         self.database = cleanup.enter_context(Postgres(folder, role="grapevine")) if options.postgres else None
         self.disruptions = 0  # This counts both the kills and the restarts.
@@ -75,11 +79,15 @@ class Cluster:
         if self.options.retention == "age":
             settings |= {"storage.kept-for": f"{KEPT_FOR}s", "storage.dead-kept-for": f"{DEAD_KEPT_FOR}s"}
         elif self.options.retention == "count":
-            settings["storage.max-kept"] = self.options.lanes
+            settings["storage.max-kept"] = self.max_kept
+            if not self.is_temporary:  # A temporary store has to evict in spite of the default.
+                settings["storage.kept-at-least"] = "0s"
+        elif self.options.retention == "protection":
+            settings |= {"storage.max-kept": self.max_kept, "storage.kept-at-least": f"{KEPT_AT_LEAST}s"}
         if self.database:
             settings |= self.database.peer_settings()
-        elif self.options.retention and not self.options.kill_every:
-            settings["storage.url"] = "memory"  # Retention then runs every 2 s instead of every 30 s.
+        elif self.is_temporary:
+            settings["storage.url"] = "memory"
         return settings
 
     def _worker_settings(self):

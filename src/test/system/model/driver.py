@@ -198,7 +198,7 @@ class Driver:
                 return "POST", f"queues/{work_type}/jobs" + query(self.options(operation) | label), body, headers | once
             case "submit":
                 return "POST", "jobs", self.submission(operation, operation["name"]), once
-            case "retry_all" | "cancel_all" | "delete_all":
+            case "retry_all" | "cancel_all" | "delete_all" | "release_all":
                 return "POST", f"jobs/{kind.removesuffix('_all')}" + query(self.in_lane(operation["filter"]) | label)
             case "queue":
                 return "PUT", f"queues/{work_type}", operation["rules"]

@@ -15,6 +15,11 @@ from support import http
 CHILDREN = "application/vnd.grapevine.children"
 JSON = {"Content-Type": "application/json"}
 LARGE = 140_000  # A body of more than 128 KiB is stored as a blob, like a file.
+BLANK_RESPONSES = {
+    "null": (b"null", JSON),
+    "nulls": (b"[null, null]", JSON),
+    "empty": (b"", {"Content-Type": "text/plain"}),
+}
 ERRORS = {"fail": (500, {}), "reject": (422, {}), "defer": (503, {"started": False})}
 
 
@@ -82,6 +87,8 @@ class Run:
                 self.response = status, json.dumps({"error": how, **members}).encode(), JSON
             elif how == "split":
                 self.response = 200, *pack_children(entries)
+            elif how in BLANK_RESPONSES:
+                self.response, self.result = (200, *BLANK_RESPONSES[how]), []
             else:
                 self.response, self.result = (200, *pack(token, how)), [token]
             self.how = how

@@ -2,14 +2,17 @@
 
 The model cannot predict when retention runs. So with --retention, the player learns from the peer which series are
 gone, checks that retention was allowed to delete them, and then deletes them in the model.
+
+Only --retention=protection protects finished jobs from eviction. With `age`, kept-for is shorter than kept-at-least,
+and with `count`, the store is temporary or kept-at-least is zero.
 """
 
 import time
 from typing import NamedTuple
 
-from model.cluster import DEAD_KEPT_FOR, KEPT_FOR
+from model.cluster import DEAD_KEPT_FOR, KEPT_AT_LEAST, KEPT_FOR
 from model.driver import SLACK, Fault, Unclear, has_met_slowness, seconds_of
-from model.rules import FINAL, OK, SHORT, Changes, Model, Refusal, needed
+from model.rules import FINAL, OK, SHORT, Changes, Job, Model, Refusal, needed
 from support.waiting import PATIENCE, wait_for
 
 
@@ -27,12 +30,13 @@ class Player:
         self.steps = 0  # This counts the operations that have begun.
         self.retired = 0  # This counts the series that retention has deleted.
         self.checked_results = set()
-        self.unprotected = []  # Retention was free to delete these series before the current operation.
+        self.evictable = []  # Retention was free to delete these series before the current operation.
+        self.step_began = time.time()
 
     def play(self, story):
         for operation in story:
             self.steps += 1
-            self.unprotected = self.certainly_unprotected()
+            self.evictable, self.step_began = self.certainly_evictable(), time.time()
             stored = [job.name for job in self.model.roots()]
             expected = self.model.apply(operation)
             if expected is None:
@@ -183,15 +187,15 @@ class Player:
     def follow_retention(self, listed):
         """Deletes the series that the peer no longer lists, and yields each reason why it should have kept one."""
         latest = [job for job in self.model.roots() if not job.retry]
-        rivals = [job for job in self.certainly_unprotected() if job in self.unprotected and job.name in listed]
+        rivals = [job for job in self.certainly_evictable() if job in self.evictable and job.name in listed]
         for job in latest:
             missing = [member.name for member in job.series if member.name not in listed]
             if not missing:
                 continue
             if len(missing) < len(job.series):
                 yield Difference("retention split a series", f"of the series of {job.name}, only {missing} are gone")
-            elif self.model.is_protected(job):
-                yield Difference("retention ignored a protection", f"the series of {job.name} is gone")
+            elif self.model.is_in_use(job):
+                yield Difference("retention deleted a series in use", f"the series of {job.name} is gone")
             else:
                 yield from self.objections_to_deletion(job, rivals)
                 self.model.erase(job)
@@ -199,6 +203,9 @@ class Player:
 
     def objections_to_deletion(self, job, rivals):
         finished = self.finished_at(job)
+        # The player has seen each end that preceded the current operation.
+        if self.is_protected(job) and (age := time.time() - (finished or self.step_began)) < KEPT_AT_LEAST - SLACK:
+            yield Difference("retention ignored a protection", f"the series of {job.name} is gone after {age:.1f} s")
         if finished is None:
             return
         age, limit = time.time() - finished, KEPT_FOR if job.account == "SUCCEEDED" else DEAD_KEPT_FOR
@@ -217,10 +224,14 @@ class Player:
         timestamp = self.driver.views.get(self.driver.ids[job.name], {}).get("finishedAt")
         return seconds_of(timestamp) if timestamp else None
 
-    def certainly_unprotected(self):
-        """The latest jobs of the series that nothing protects. The model does not know when a callback is delivered."""
+    def is_protected(self, job: Job) -> bool:
+        """Says whether the series is safe from eviction for KEPT_AT_LEAST after its end."""
+        return self.retention == "protection" and self.model.is_protected(job)
+
+    def certainly_evictable(self):
+        """The latest jobs of the series that nothing keeps. The model does not know when a callback is delivered."""
         latest = [job for job in self.model.roots() if not job.retry and "callback" not in job.options]
-        return [job for job in latest if not self.model.is_protected(job)]
+        return [job for job in latest if not self.model.is_in_use(job) and not self.is_protected(job)]
 
     def has_raced_with_retention(self, call, stored):
         """Says whether a job has vanished since the last look, other than by this call."""
@@ -232,10 +243,21 @@ class Player:
         is_deletion = call.operation["do"] == "delete" and call.status < 300
         return not is_deletion and not accounted.issuperset(stored)
 
+    def must_vanish(self, job: Job) -> bool:
+        """Says whether a series will soon be too old, or whether the story's newer series alone fill max-kept."""
+        if self.retention in (None, "age"):
+            return self.retention == "age"
+        evictable = [other for other in self.certainly_evictable() if other.account == job.account]
+        if job not in evictable:
+            return False
+        newer = [other for other in evictable if self.finished_at(other) > self.finished_at(job)]
+        return len(newer) >= self.driver.cluster.max_kept
+
     def outlive(self, name):
         def is_gone():
             self.await_agreement()
             return self.model.jobs[name].is_deleted
 
-        if self.retention == "age" and not wait_for(is_gone, PATIENCE * self.driver.cluster.options.slow):
+        seconds = PATIENCE * self.driver.cluster.options.slow
+        if self.must_vanish(self.model.jobs[name].latest) and not wait_for(is_gone, seconds):
             raise Fault("retention was late", f"{name} is still listed")

@@ -17,6 +17,7 @@ MAX_RETRIES = 100
 INHERITED_BY_CHILDREN = ["priority"]
 INHERITED_BY_ITEMS = ["priority", "maxAttempts", "attemptTimeout", "backoff", "delivery"]
 OK = "ok"
+BLANK_RESULTS = ["null", "nulls", "empty"]  # These results have no token.
 
 
 @dataclass(frozen=True)
@@ -66,6 +67,7 @@ class Job:
     has_started: bool = False
     is_batch: bool = False
     is_deleted: bool = False
+    is_released: bool = False
     is_orphaned: bool = False  # The job was cancelled because a predecessor did not succeed.
 
     @property
@@ -75,6 +77,13 @@ class Job:
     @property
     def has_open_attempt(self):
         return self.status == "RUNNING" and self.children is None
+
+    @property
+    def leaves_something(self) -> bool:
+        """Says whether the owner of a finished job has a result or a failure to fetch."""
+        if self.status == "CANCELLED":
+            return any(child.leaves_something for child in self.children or [])
+        return self.status != "SUCCEEDED" or bool(self.result)
 
     @property
     def root(self):
@@ -301,12 +310,24 @@ class Model:
         sources = {other.options.get("payloadFrom") for other in self.unfinished()}
         return any(member.name in sources for member in job.series)
 
-    def is_protected(self, job):
-        """Says whether retention must keep the series. A callback to the broken receiver stays pending.
+    def is_in_use(self, job):
+        """Says whether retention must keep the series, whatever its age. A callback to the broken receiver stays pending.
 
         Unlike DELETE, retention may take the source of a payload, because the successor has its own copy by then.
         """
         return any(not it.is_over or it.options.get("callback") == "broken" for it in job.series)
+
+    def is_protected(self, job: Job) -> bool:
+        """Says whether a durable store keeps a finished series for kept-at-least, whatever max-kept says.
+
+        The latest job decides, but the cancellation of a retry does not end the protection of the jobs before it.
+        """
+        for member in reversed(job.series):
+            if member.is_released:
+                return False
+            if member.leaves_something or member.status != "CANCELLED":
+                return member.leaves_something
+        return False
 
     def erase(self, job):
         for member in job.series:
@@ -352,6 +373,8 @@ class Model:
             job.attempts -= 1
         elif how == "reject":
             job.status = "FAILED"
+        elif how in BLANK_RESULTS:
+            job.status, job.result = "SUCCEEDED", []
         elif how != "split":
             job.status, job.result = "SUCCEEDED", ["r:" + job.name]
         elif any(entry.get("maxAttempts") == 0 for entry in operation["children"]):
@@ -380,7 +403,11 @@ class Model:
     def release(self, _, job):
         if job.root.is_deleted:
             return GONE
-        return OK if job.is_over and not job.parent else CONFLICT
+        if not job.is_over or job.parent:
+            return CONFLICT
+        if not (job.retry and job.retry.is_over):  # A retry that has ended stands for the series.
+            job.is_released = True
+        return OK
 
     def delete(self, _, job):
         if job.root.is_deleted:
@@ -393,8 +420,8 @@ class Model:
         return OK
 
     def outlive(self, _, job):
-        """Waits until retention has deleted a series for its age. The player reports that deletion like any other."""
-        return None if job.parent or job.is_deleted or self.is_protected(job) else OK
+        """Waits until retention has deleted a series, if it has to. The player reports that deletion like any other."""
+        return None if job.parent or job.is_deleted or self.is_in_use(job) else OK
 
     def retry(self, operation, job):
         if job.root.is_deleted:
@@ -420,6 +447,12 @@ class Model:
                 self.delete(operation, job)
         deleted = {job.name for job in matches if job.is_deleted}
         return Changes(deleted, {job.name for job in matches} - deleted)
+
+    def release_all(self, operation: dict) -> Changes:
+        matches = [job for job in self.roots(operation["filter"]) if job.is_over]
+        for job in matches:
+            self.release(operation, job)
+        return Changes({job.name for job in matches})
 
     def retry_all(self, operation):
         matches = [job for job in self.roots(operation["filter"]) if job.status in DEAD and not job.retry]

@@ -4,10 +4,11 @@ import json
 import random
 from typing import NamedTuple
 
-from model.rules import AMPLE, DEAD, FINAL, LONG, SHORT, Model, names_in
+from model.rules import AMPLE, BLANK_RESULTS, DEAD, FINAL, LONG, SHORT, Model, names_in
 
 FEATURES = """after afterAny payloadFrom key unique delay timeout attemptTimeout attempts backoff once priority callback
-files batch split bulk repeat cancel delete release filters pause rate defaults schedule query inner outlive""".split()
+files batch split bulk repeat cancel delete release filters pause rate defaults schedule query inner outlive
+blank""".split()
 BACKOFFS = [{"initial": LONG}, {"initial": "PT0.01S"}]
 
 
@@ -87,6 +88,8 @@ class Author:
             return operation | {"how": "split", "children": children}
         if self.uses("files", 0.25):
             return operation | {"how": dice.choice(["file", "large"])}
+        if self.uses("blank", 0.3):
+            return operation | {"how": dice.choice(BLANK_RESULTS)}
         return operation | {"how": dice.choices(["json", "reject", "fail", "defer"], [20, 14, 7, 1])[0]}
 
     def operation(self, name, jobs, requests):
@@ -137,13 +140,14 @@ class Author:
             ("run", 2, ["delay"], fitting["run"]),
             ("run", 1, ["backoff"], fitting["run"]),
             ("delete", 3, ["delete"], fitting["delete"]),
-            ("release", 1, ["release"], fitting["release"]),
+            ("release", 2, ["release"], fitting["release"]),
             ("outlive", 0.5, ["outlive"], fitting["outlive"]),
             ("bulk", 1, ["bulk"], True),
             ("repeat", 1, ["repeat"], requests),
             ("retry_all", 2, ["filters"], fitting["retry"]),
             ("cancel_all", 0.5, ["filters", "cancel"], True),
             ("delete_all", 1, ["filters", "delete"], True),
+            ("release_all", 1, ["filters", "release"], True),
             ("pause", 2, ["pause"], True),
             ("rate", 0.5, ["rate"], True),
             ("defaults", 0.5, ["defaults"], True),
@@ -164,6 +168,7 @@ class Author:
             "retry_all": ["CANCELLED", "FAILED,CANCELLED"],
             "cancel_all": ["SCHEDULED", "RUNNING"],
             "delete_all": ["SUCCEEDED", "FAILED", "CANCELLED"],
+            "release_all": ["SUCCEEDED", "FAILED", "CANCELLED"],
         }
         if kind in statuses:
             filters = [{}, {}, {"type": "a"}, {"concurrencyKey": "k1"}, {"status": dice.choice(statuses[kind])}]

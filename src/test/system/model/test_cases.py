@@ -1,5 +1,8 @@
-"""Fixed stories about retries. Each states what the model must predict, and then requires the same of the peers."""
+"""Fixed stories about retries and retention. Each states what the model must predict, and then requires the same of the peers."""
 
+import pytest
+
+import model.tester
 from model.rules import CONFLICT, LONG, MAX_RETRIES, OK, SHORT, Changes, Model, Refusal
 
 ONE_AT_A_TIME = {"concurrencyKey": "k1", "concurrencyLimit": 1}
@@ -145,4 +148,50 @@ def test_series_has_at_most_a_hundred_retries(tester):
         answer = script.do("retry", "job" + "'" * retries)
     assert answer == CONFLICT
     script.do("delete", "job" + "'" * MAX_RETRIES)
+    script.play(tester)
+
+
+def test_eviction_spares_exactly_the_protected_series(tester: model.tester.Tester) -> None:
+    """The protected series are the oldest, so a peer without protection would evict them first."""
+    if tester.options.retention != "protection":
+        pytest.skip("This case needs --retention=protection.")
+    script = Script()
+    protected = ["unread", "failed", "retried", "mixed", "stopped"]
+    successes, failures = ["null", "nulls", "empty", "blanks", "by_id"], ["by_filter"]
+    for name in "unread", "failed", "retried", "null", "nulls", "empty", "by_id", "newest", "newest_failure":
+        script.submit(name)
+    script.submit("by_filter", **ONE_AT_A_TIME)
+    for name in "mixed", "stopped", "blanks":
+        script.batch(name, 2)
+    script.answer("json", "unread", "mixed.1", "stopped.1")
+    script.answer("reject", "failed", "retried")
+    script.answer("null", "mixed.2")
+    script.do("cancel", "stopped")
+    script.do("retry", "retried")
+    script.do("cancel", "retried'")
+    script.do("release", "retried")  # This has no effect, because the job is not the latest of its series.
+    for name in "null", "nulls", "empty":
+        script.answer(name, name)
+    script.answer("null", "blanks.1", "blanks.2")
+    script.answer("json", "by_id")
+    script.answer("reject", "by_filter", "newest_failure")
+    script.answer("null", "newest")
+    script.do("release", "by_id")
+    script.do("release", "newest_failure")
+    assert script.do("release_all", filter={"concurrencyKey": "k1"}) == Changes({"by_filter"})
+    assert {job.name for job in script.model.roots() if script.model.is_protected(job)} == {*protected, "retried'"}
+    for name in successes + failures:
+        script.do("outlive", name)
+    script.play(tester)
+
+
+def test_store_without_protection_evicts_an_unread_result(tester: model.tester.Tester) -> None:
+    """The store is temporary, or its kept-at-least is zero."""
+    if tester.options.retention != "count":
+        pytest.skip("This case needs --retention=count.")
+    script = Script()
+    for number in range(tester.cluster.max_kept + 1):
+        script.submit(f"job{number}")
+        script.answer("json", f"job{number}")
+    script.do("outlive", "job0")
     script.play(tester)
