@@ -3,8 +3,8 @@
 
 A backup or a long report holds such a snapshot, and vacuum can remove no dead row until it ends. Each second brings
 a bulk of jobs, some of them with a delay, a label or a concurrency key, and ten single jobs whose callers wait.
-Every five minutes a burst measures the throughput, and a row is printed. The peer keeps only 20 000 finished jobs,
-so its tables reach their full size before the snapshot is taken.
+Every five minutes a burst measures the throughput, and a row is printed. The peer keeps only 20 000 finished jobs
+and protects none, so its tables reach their full size before the snapshot is taken.
 
 The check fails if a job does not succeed, if the tables still grow at the end, or if a job then costs the database
 twice as many pages as before the snapshot. It judges pages and not seconds, so other work on the machine cannot
@@ -105,7 +105,7 @@ def main():
         + "|",
         flush=True,
     )
-    kept = {"storage.max-kept": KEPT, "jobs.outcomes-kept": KEPT}
+    kept = {"storage.kept-at-least": "0s", "storage.max-kept": KEPT, "jobs.outcomes-kept": KEPT}
     with postgres() as database, peer(neighbours.WORKERS, *as_arguments(database.peer_settings() | kept)) as system:
         query = database.query
         for number in range(PERIODS):
