@@ -1,5 +1,6 @@
 """The tasks of the peer that the tests of both clients share."""
 
+import mmap
 from pathlib import Path
 from typing import Any
 
@@ -93,13 +94,15 @@ def locate(files: list[Path]) -> list[str]:
     return [str(it) for it in (job.folder, *files)]
 
 
-_kept_open: list[Any] = []
+_kept_mapped: list[mmap.mmap] = []
 
 
 @task
 def log_to_all(text: str) -> Path:
-    """Like a log handler that is never removed, this also writes to the files of earlier jobs."""
-    _kept_open.append((job.folder / "log").open("wb", buffering=0))
-    for file in _kept_open:
-        file.write(text.encode() * 200_000)
+    """Like a library that never unmaps its files, this also writes to the files of earlier jobs."""
+    with (job.folder / "log").open("w+b") as file:
+        file.truncate(200_000)
+        _kept_mapped.append(mmap.mmap(file.fileno(), 0, trackfd=False))
+    for mapped in _kept_mapped:
+        mapped[:] = text.encode() * 200_000
     return job.folder / "log"

@@ -53,7 +53,7 @@ def write_result(result: Body, folder: Path) -> Body:
 
 
 def link_open_files(folder: Path) -> None:
-    """Adds a hard link to each file that this process still has open or mapped, such as a log file.
+    """Adds a hard link to each file that this process still has open or mapped, such as a cached model.
 
     The extra link tells the peer that the file may still change. The peer then copies such an output, and
     does not reuse such an input for another job. This works only on Linux.

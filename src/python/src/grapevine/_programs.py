@@ -1,4 +1,4 @@
-"""Finds and kills the processes that a slot's jobs have started.
+"""Finds the processes that a slot's jobs have started, to kill them or to see which files they write.
 
 A slot leads a session (see setsid(2)). Its programs stay in that session even if they make a process group of
 their own, as GNU `timeout` does. Without /proc, only the slot's process group can be found.
@@ -7,7 +7,9 @@ their own, as GNU `timeout` does. Without /proc, only the slot's process group c
 import contextlib
 import os
 import signal
-from collections.abc import Iterator
+import stat
+import sys
+from collections.abc import Collection, Iterator
 from pathlib import Path
 from typing import NamedTuple
 
@@ -44,11 +46,14 @@ class Programs:
             with contextlib.suppress(ProcessLookupError, PermissionError):
                 os.killpg(self._slot, signal.SIGKILL)
         killed = {os.getpid()}
-        while left := self._members(list(_processes())) - killed:  # A program may have forked meanwhile.
+        while left := self.pids() - killed:  # A program may have forked meanwhile.
             for pid in left:
                 with contextlib.suppress(ProcessLookupError, PermissionError):
                     os.kill(pid, signal.SIGKILL)
             killed |= left
+
+    def pids(self) -> set[int]:
+        return self._members(list(_processes()))
 
     def _members(self, processes: list[_Process]) -> set[int]:
         # A session's leader is its oldest member. A younger one has reused the id of a session that ended.
@@ -57,6 +62,26 @@ class Programs:
         }
         sessions = {self._slot, *(self._other_sessions.keys() - reused)}
         return {it.pid for it in processes if it.session in sessions}
+
+
+def being_written(files: Collection[Path]) -> Iterator[Path]:
+    """Yields those files that this process or its programs have open for writing. It works only on Linux."""
+    if not files or sys.platform != "linux":
+        return
+    by_inode = {_inode(it): it for it in files if it.exists()}
+    programs = Programs(os.getsid(0))
+    programs.include_descendants()
+    for pid in programs.pids():
+        for descriptor in Path(f"/proc/{pid}/fd").glob("*"):
+            with contextlib.suppress(OSError):  # The descriptor has been closed.
+                # The permissions of the link itself show the mode in which the file was opened.
+                if descriptor.lstat().st_mode & stat.S_IWUSR and (file := by_inode.get(_inode(descriptor))):
+                    yield file
+
+
+def _inode(path: Path) -> tuple[int, int]:
+    status = path.stat()
+    return status.st_dev, status.st_ino
 
 
 def _processes() -> Iterator[_Process]:

@@ -18,6 +18,7 @@ from grapevine._content import encode_result
 from grapevine._errors import BadInput, Mismatch
 from grapevine._forms import Body
 from grapevine._messages import Call, Cause, Failure
+from grapevine._programs import being_written
 from grapevine._signature import Signature
 
 # The environment variable by which a process knows that it descends from a slot, however it was started.
@@ -149,6 +150,18 @@ class UnsendableResult(Exception):
 
 def run(signature: Signature, call: Call, finish: Callable[[Awaitable[Any]], Any]) -> Body | Failure:
     """Runs a call and returns its result or failure. `finish` runs a coroutine to completion."""
+    outcome = _run_within_hooks(signature, call, finish)
+    if isinstance(outcome, Body):  # This follows the hooks, because one of them may close a file.
+        paths = {it for file in outcome.all_files().values() for it in file.pieces if isinstance(it, Path)}
+        if path := next(being_written(paths), None):
+            advice = "close it, or wait for the program that writes it"
+            return failure_of(UnsendableResult(f"{path.name} is still open for writing; {advice}"))
+    return outcome
+
+
+def _run_within_hooks(
+    signature: Signature, call: Call, finish: Callable[[Awaitable[Any]], Any]
+) -> Body | Failure:
     failure = None
     try:
         with job._enter(call), contextlib.ExitStack() as stack:
@@ -202,12 +215,12 @@ def _result(value: Any, signature: Signature, call: Call) -> Body:
         result.require_absolute_paths()
         return result
     except Exception as error:
-        raise UnsendableResult(f"The task returned, but its result cannot be sent: {error}.") from error
+        raise UnsendableResult(error) from error
 
 
 def failure_of(error: BaseException, has_started: bool = True) -> Failure:
     if isinstance(error, UnsendableResult):
-        return Failure(str(error), cause=Cause.BAD_RESULT)
+        return Failure(f"The task returned, but its result cannot be sent: {error}.", cause=Cause.BAD_RESULT)
     if not has_started and isinstance(error, Mismatch):
         return Failure(str(error), cause=Cause.MISMATCH)
     if not has_started and isinstance(error, OSError) and error.errno in (errno.ENOSPC, errno.EDQUOT):

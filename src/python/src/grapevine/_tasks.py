@@ -220,8 +220,9 @@ def fan_out(children: Iterable[Child[Any]], /, then: Any = None, *args: Any, **k
     are created after the task returns, and the job waits for them without holding a slot. If a child fails
     permanently, so does the job.
 
-    The job also fails if it does not return this value, or if a child's file has changed since `Task.job`.
-    Children inherit their parent's priority and labels. An option not allowed for children raises TypeError.
+    The job also fails if it does not return this value, or if a child's file has changed since `Task.job`
+    or is still open for writing. Children inherit their parent's priority and labels. An option not allowed
+    for children raises TypeError.
 
     Outside a job, as in a direct call of the task, the children and `then` run locally, in order.
     """
