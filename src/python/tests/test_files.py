@@ -1,9 +1,11 @@
 """Tests of how the client uploads and downloads files."""
 
 import asyncio
+import contextlib
 import json
 import os
 import sys
+import threading
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
@@ -76,17 +78,74 @@ def test_released_result_stays_while_there_is_room(either: Client) -> None:
     assert job.result(PATIENCE) == [data]
 
 
-def test_map_releases_only_a_result_with_files_and_after_yielding_it(
+def released(requests: list[httpx.Request]) -> list[str]:
+    return [it.url.path.split("/")[-2] for it in requests if it.url.path.endswith("/release")]
+
+
+def test_map_releases_a_result_with_files_before_it_yields_the_next(
     client: Client, requests: list[httpx.Request]
 ) -> None:
-    results = client.map("mirror", [1, [b"a"], 2])
-    assert [sum(it.url.path.endswith("/release") for it in requests) for _ in results] == [0, 0, 1]
+    assert [len(released(requests)) for _ in client.map("mirror", [[b"a"], [b"b"], 2])] == [0, 1, 2]
+
+
+def test_map_releases_each_job_once_and_only_after_yielding_it(
+    client: Client, requests: list[httpx.Request]
+) -> None:
+    ids: list[str] = []
+    change_answers(client, "/bulk", lambda answer: ids.extend(it["id"] for it in answer["items"]))
+    for number in client.map("mirror", range(20)):
+        assert set(released(requests)) <= set(ids[:number])
+    assert sorted(released(requests)) == sorted(ids)
+
+
+def test_map_yields_the_next_result_while_a_small_one_is_being_released(client: Client) -> None:
+    has_yielded, waits = threading.Event(), []
+
+    def hold(request: httpx.Request) -> None:
+        if request.url.path.endswith("/release"):
+            waits.append(has_yielded.wait(PATIENCE))
+
+    connections_of(client).event_hooks["request"].append(hold)
+    for number in client.map("mirror", range(2)):
+        if number == 1:
+            has_yielded.set()
+    assert waits == [True, True]
+
+
+def test_async_map_has_released_each_job_when_it_ends(client: Client) -> None:
+    responses: list[httpx.Response] = []
+
+    async def record(response: httpx.Response) -> None:
+        responses.append(response)
+
+    async def main() -> None:
+        async with AsyncClient() as other:
+            other._io._async_pool().event_hooks["response"].append(record)
+            assert [it async for it in other.map("mirror", range(20))] == list(range(20))
+            assert len(set(released([it.request for it in responses if it.is_success]))) == 20
+
+    asyncio.run(main())
+
+
+def test_map_that_is_closed_releases_the_result_that_it_yielded_last(
+    client: Client, requests: list[httpx.Request]
+) -> None:
+    with contextlib.closing(client.map("mirror", range(3))) as results:
+        assert [next(results), next(results)] == [0, 1]
+    assert len(set(released(requests))) == 3
+
+
+def test_map_releases_no_job_that_a_unique_key_may_share(
+    client: Client, requests: list[httpx.Request]
+) -> None:
+    assert list(client.map("mirror", [[b"a"]], unique_key="shared by a map")) == [[b"a"]]
+    assert not released(requests)
 
 
 def test_map_that_fails_releases_all_its_jobs(client: Client, requests: list[httpx.Request]) -> None:
     with pytest.raises(GrapevineError):
         list(client.map("invert", [-1, 1, 2]))
-    assert sum(it.url.path.endswith("/release") for it in requests) == 3
+    assert len(released(requests)) == 3
 
 
 def test_map_passes_more_files_than_the_quota_but_no_larger_one(tmp_path: Path) -> None:
@@ -222,7 +281,7 @@ def test_form_can_contain_another_form(client: Client) -> None:
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="Only Linux lists the open files of a process.")
-def test_result_that_its_task_leaves_open_is_not_changed_by_later_jobs(client: Client) -> None:
+def test_result_that_its_task_leaves_mapped_is_not_changed_by_later_jobs(client: Client) -> None:
     jobs = {}
     for text in "abc":
         # A job that overlaps with the next one fails, because its file changes while it is sent.

@@ -63,6 +63,7 @@ PAGE_JOBS = 200
 BULK_JOBS = 500
 BULK_BYTES = 4 << 20
 DIGESTS_PER_CALL = 1000
+PARALLEL_RELEASES = 8
 MAX_INLINE_BYTES = 8 << 20
 SLOWEST_BYTES_PER_SECOND = 50_000
 _ANYTHING = Decoder(Any)
@@ -126,7 +127,7 @@ class AsyncClient:
         ]
 
     async def map(self, type: str | Declared, payloads: Iterable[Any], **options: Any) -> AsyncGenerator[Any]:
-        pending = _Pending()
+        pending = _Pending(are_shared=bool(self._resolve(type, options)[1].get("unique_key")))
         fail_fast = copy.copy(self)
         fail_fast._retries_if_busy = False
         ahead = float(BULK_JOBS)
@@ -152,15 +153,10 @@ class AsyncClient:
                         ahead = 0
                     while len(pending.jobs) > ahead:
                         yield await pending.first_result()
-                        await pending.jobs.popleft()._release_files()
+                        await pending.release_first()
                         bar.update()
         finally:
-            with contextlib.suppress(GrapevineError):
-                for job in pending.jobs:
-                    await job.cancel()
-                # The caller has no ids to release these jobs, so their files would stay protected.
-                for job in pending.jobs:
-                    await job._release_files()
+            await pending.close()
 
     async def schedule(
         self,
@@ -569,12 +565,6 @@ class AsyncJob[R]:
         await self._state()
         await self._client._send("POST", f"{self._path}/release")
 
-    async def _release_files(self) -> None:
-        """Releases the job, except if its result is too small to be worth a request."""
-        if self._may_have_files:
-            with contextlib.suppress(GrapevineError):  # On failure, the protection ends by itself.
-                await self._client._send("POST", f"{self._path}/release")
-
     @contextlib.asynccontextmanager
     async def _stream(self, part: str, **request: Any) -> AsyncIterator[httpx.Response]:
         response = await self._client._send("GET", f"{self._path}/{part}", stream=True, **request)
@@ -609,9 +599,15 @@ class AsyncJob[R]:
 
 
 class _Pending:
-    """The jobs of a `map` whose results have not been yielded yet, in order."""
+    """The jobs of a `map` whose results have not been yielded yet, in order.
 
-    def __init__(self) -> None:
+    The caller has no ids, so only this class can release them. It releases none if they `are_shared`, since a
+    unique key can give one job to several items and callers.
+    """
+
+    def __init__(self, are_shared: bool) -> None:
+        self._are_shared = are_shared
+        self._releases: deque[Callable[[], Awaitable[object]]] = deque()
         self.jobs: deque[AsyncJob[Any]] = deque()
         self._early: dict[str, Any] = {}
 
@@ -634,7 +630,33 @@ class _Pending:
             if job.id not in self._early and (state := await job._state())["status"] == "SUCCEEDED":
                 _warn_of_mixed_versions(state)
                 self._early[job.id] = await job._result(state)
-                await job._release_files()
+                if job._may_have_files:
+                    await self._release(job)
+
+    async def release_first(self) -> None:
+        """Waits only if the job has files, whose space the next submission may need."""
+        if len(self._releases) == PARALLEL_RELEASES:
+            await self._releases[0]()
+            self._releases.popleft()
+        if (job := self.jobs.popleft())._may_have_files:
+            await self._release(job)
+        else:
+            self._releases.append(job._io.start(self._release(job)))
+
+    async def close(self) -> None:
+        """Cancels and releases the remaining jobs, and waits for the releases in the background."""
+        with contextlib.suppress(GrapevineError):
+            for job in self.jobs:
+                await job.cancel()
+            for job in self.jobs:
+                await self._release(job)
+        for ended in self._releases:
+            await ended()
+
+    async def _release(self, job: AsyncJob[Any]) -> None:
+        if not self._are_shared:
+            with contextlib.suppress(GrapevineError):  # On failure, the protection ends by itself.
+                await job._client._send("POST", f"{job._path}/release")
 
 
 @contextlib.contextmanager

@@ -5,8 +5,9 @@ import contextlib
 import ipaddress
 import math
 import os
+import threading
 import time
-from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
+from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Iterable
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, ClassVar, cast
 
@@ -120,6 +121,11 @@ class Transport:
                 worker.cancel()
             await asyncio.wait(workers)
 
+    def start(self, call: Coroutine[Any, Any, None]) -> Callable[[], Awaitable[object]]:
+        """Runs a call in the background, and returns a function that waits for its end."""
+        task = asyncio.create_task(call)
+        return lambda: asyncio.wait([task])
+
     async def close(self) -> None:
         if pool := self._pools.pop((os.getpid(), asyncio.get_running_loop()), None):
             await pool.aclose()
@@ -158,6 +164,11 @@ class BlockingTransport(Transport):
     async def each[T](self, function: Callable[[T], Awaitable[None]], items: Iterable[T]) -> None:
         with ThreadPoolExecutor(_PARALLEL_CALLS) as threads:
             list(threads.map(lambda item: complete(function(item)), items))
+
+    def start(self, call: Coroutine[Any, Any, None]) -> Callable[[], Awaitable[object]]:
+        # An executor would refuse the call once the main thread has ended.
+        (thread := threading.Thread(target=complete, args=[call], daemon=False)).start()
+        return lambda: self.compute(thread.join)
 
     async def close(self) -> None:
         if pool := self._pools.pop((os.getpid(), None), None):
