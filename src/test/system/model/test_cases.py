@@ -37,10 +37,12 @@ class Script:
     def running(self):
         return [job.name for job in self.model.unfinished() if job.has_open_attempt]
 
-    def play(self, tester):
+    def play(self, tester, may_end_early=True):
+        """A story may end early only with --retention, which can race with its calls."""
         trial = tester.try_story(self.story)
         assert not trial.fault, str(trial)
-        assert not trial.unclear or tester.options.retention, f"The story has ended early, because {trial.unclear}."
+        is_excused = may_end_early and tester.options.retention
+        assert not trial.unclear or is_excused, f"The story has ended early, because {trial.unclear}."
 
 
 def test_retry_by_filter_runs_a_successor_whose_other_predecessor_was_deleted(tester):
@@ -182,7 +184,7 @@ def test_eviction_spares_exactly_the_protected_series(tester: model.tester.Teste
     assert {job.name for job in script.model.roots() if script.model.is_protected(job)} == {*protected, "retried'"}
     for name in successes + failures:
         script.do("outlive", name)
-    script.play(tester)
+    script.play(tester, may_end_early=False)
 
 
 def test_store_without_protection_evicts_an_unread_result(tester: model.tester.Tester) -> None:
@@ -194,4 +196,4 @@ def test_store_without_protection_evicts_an_unread_result(tester: model.tester.T
         script.submit(f"job{number}")
         script.answer("json", f"job{number}")
     script.do("outlive", "job0")
-    script.play(tester)
+    script.play(tester, may_end_early=False)
