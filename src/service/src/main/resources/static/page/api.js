@@ -171,9 +171,13 @@ export function requireComplete(isComplete) {
   }
 }
 
-/** Fetches a payload, a result or one of their files, and checks that it has the expected size. */
+/**
+ * Fetches a payload, a result or one of their files, and checks that it has the expected size. It requests a range, because a plain
+ * download would end the file's protection, which a preview must not do.
+ */
 export async function getStored({ path, size }, signal) {
-  const blob = await getBlob(path, {}, signal);
+  const headers = { Accept: '*/*', ...(size > 0 && { Range: 'bytes=0-' }) };
+  const blob = await (await send('GET', path, { signal, headers })).blob();
   requireComplete(blob.size === size);
   return blob;
 }

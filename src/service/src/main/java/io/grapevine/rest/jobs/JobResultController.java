@@ -232,8 +232,7 @@ final class JobResultController {
     if (client.receivesBody() && (content.hasBlobs() || content.bytes().source() != null)) {
       whenSent =
           () -> {
-            var _ =
-                store.files().recordDownload(job, client.name(), List.of(content.body().digest()));
+            var _ = store.files().recordDownload(job, client.name(), List.of(content.digest()));
           };
     }
     return new ContentResource(content.bytes(), client.account(), whenSent).send(answer, range);
