@@ -11,6 +11,7 @@ import io.grapevine.coordination.store.EventCodec;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.storage.jobs.JobWriter;
@@ -102,11 +103,20 @@ public final class SqlScheduleStore implements ScheduleStore {
     };
   }
 
-  /** Compares two templates without their ids and traces, which differ for each request. */
+  /**
+   * Compares two templates without their ids and traces, which differ for each request. An option
+   * with the same value is the same, whether it is named or a default.
+   */
   private static boolean isSameJob(JobSpec old, JobSpec job) {
+    JobOptions options = job.options();
     return old.type().equals(job.type())
         && old.payload().equals(job.payload())
-        && old.options().toBuilder().trace(job.options().trace()).build().equals(job.options());
+        && old.options().toBuilder()
+            .trace(options.trace())
+            .ownDelivery(options.ownDelivery())
+            .declarable(options.declarable())
+            .build()
+            .equals(options);
   }
 
   @Override

@@ -810,6 +810,7 @@ abstract class ScheduledJobsContract {
     queues().setPaused(MAIL, true);
     JobId corrected = tickAfter(HOUR).getFirst();
     putSchedule(mail(JobOptions.builder()), Schedule.Origin.CLIENT);
+    putSchedule(mail(JobOptions.withDelivery(Delivery.AT_LEAST_ONCE)), Schedule.Origin.CLIENT);
     queues().setPaused(MAIL, false);
     requester.dial(corrected, 1);
     putHourlySchedule();
