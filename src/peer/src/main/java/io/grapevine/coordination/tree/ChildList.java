@@ -13,6 +13,7 @@ import io.grapevine.job.WorkType;
 import io.grapevine.job.data.Blob;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.DurationText;
+import io.grapevine.job.data.JsonText;
 import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
@@ -272,7 +273,7 @@ public final class ChildList {
       offset += size;
     }
     Content payload = Content.of(ListTypes.plainMediaType(mediaType), Blob.of(bytes));
-    if (payload.isJson() && !JoinedResults.isWellFormed(bytes)) {
+    if (payload.isJson() && !JsonText.isWellFormed(bytes)) {
       throw new MalformedListException(
           "has a payload that is declared as JSON but is not valid JSON");
     }

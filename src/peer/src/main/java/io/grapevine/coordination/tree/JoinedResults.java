@@ -12,13 +12,10 @@ import io.grapevine.job.data.Blob;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.JsonText;
 import java.io.IOException;
-import java.nio.charset.CharacterCodingException;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
-import tools.jackson.core.exc.JacksonIOException;
 
 /**
  * Joins the results of a parent's children, in order, into one JSON array of any size. Bodies are
@@ -53,20 +50,7 @@ public final class JoinedResults implements AutoCloseable {
    * could otherwise send {@code 1,2}, which would shift all later results.
    */
   public static boolean isValue(Content result) throws IOException {
-    return result.isJson() && !result.files().isLone() && isWellFormed(result.bytes());
-  }
-
-  static boolean isWellFormed(Bytes text) throws IOException {
-    try (JsonParser parser = JsonText.parser(text, UTF_8)) {
-      return parser.nextToken() != null && parser.skipChildren().nextToken() == null;
-    } catch (JacksonIOException unreadable) {
-      if (unreadable.getCause() instanceof CharacterCodingException) {
-        return false;
-      }
-      throw unreadable.getCause();
-    } catch (JacksonException malformed) {
-      return false;
-    }
+    return result.isJson() && !result.files().isLone() && JsonText.isWellFormed(result.bytes());
   }
 
   /**

@@ -2,6 +2,7 @@ package io.grapevine.job.data;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.Writer;
 import java.nio.ByteBuffer;
@@ -16,6 +17,7 @@ import tools.jackson.core.JsonToken;
 import tools.jackson.core.ObjectReadContext;
 import tools.jackson.core.StreamReadConstraints;
 import tools.jackson.core.TokenStreamFactory;
+import tools.jackson.core.exc.JacksonIOException;
 import tools.jackson.core.io.JsonStringEncoder;
 import tools.jackson.core.json.JsonFactory;
 
@@ -65,6 +67,20 @@ public final class JsonText {
         ? STREAMS.createParser(ObjectReadContext.empty(), new String(text.array(), charset))
         : STREAMS.createParser(
             ObjectReadContext.empty(), new InputStreamReader(text.stream(), charset.newDecoder()));
+  }
+
+  /** Whether a text of any size is exactly one JSON value in UTF-8. */
+  public static boolean isWellFormed(Bytes text) throws IOException {
+    try (JsonParser parser = parser(text, UTF_8)) {
+      return parser.nextToken() != null && parser.skipChildren().nextToken() == null;
+    } catch (JacksonIOException unreadable) {
+      if (unreadable.getCause() instanceof CharacterCodingException) {
+        return false;
+      }
+      throw unreadable.getCause();
+    } catch (JacksonException malformed) {
+      return false;
+    }
   }
 
   /**

@@ -3,6 +3,7 @@ package io.grapevine.work.http;
 import io.grapevine.job.Content;
 import io.grapevine.job.data.Blob;
 import io.grapevine.job.data.Digest;
+import io.grapevine.job.data.JsonText;
 import io.grapevine.work.WorkContext;
 import io.grapevine.work.WorkFailedException;
 import java.io.IOException;
@@ -13,6 +14,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.apache.hc.core5.http.ClassicHttpResponse;
+import org.apache.hc.core5.http.HttpEntity;
 import org.apache.hc.core5.http.HttpHeaders;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
@@ -67,18 +69,30 @@ public record EndpointResponse(
           throw new IllegalArgumentException("an endpoint has to send the bytes of each file");
         };
     try {
-      return of(
-          response,
+      Content result =
           FormReader.read(
               mediaType,
               Responses.header(response, "Content-Disposition"),
               Responses.content(response),
               job.blobs(),
-              noReferences));
+              noReferences);
+      if (endsWithConnection(response)
+          && result.isJson()
+          && !result.files().isLone()
+          && !JsonText.isWellFormed(result.bytes())) {
+        throw new IllegalArgumentException("its JSON is cut off or invalid");
+      }
+      return of(response, result);
     } catch (IllegalArgumentException malformed) {
       throw WorkFailedException.retryable(
           "The endpoint's response is malformed: " + malformed.getMessage());
     }
+  }
+
+  /** Whether the body has no length, so that HTTP cannot tell its end from a crash. */
+  private static boolean endsWithConnection(ClassicHttpResponse response) {
+    HttpEntity body = response.getEntity();
+    return body != null && body.getContentLength() < 0 && !body.isChunked();
   }
 
   private static EndpointResponse of(ClassicHttpResponse response, Content content) {

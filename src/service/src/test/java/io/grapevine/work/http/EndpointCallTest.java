@@ -63,7 +63,9 @@ class EndpointCallTest {
     polled.countDown();
     String next = answers.size() > 1 ? answers.remove() : answers.element();
     String answer = request.startsWith("DELETE") && !next.isEmpty() ? deleted : next;
-    if (!answer.isEmpty()) {
+    if (answer.startsWith("HTTP/")) {
+      out.write(answer.getBytes(StandardCharsets.UTF_8));
+    } else if (!answer.isEmpty()) {
       String[] parts = answer.split("\n\n", 2);
       byte[] body = parts.length < 2 ? new byte[0] : parts[1].getBytes(StandardCharsets.UTF_8);
       out.write(RawServer.response(parts[0].replace("\n", "\r\n"), body));
@@ -228,6 +230,16 @@ class EndpointCallTest {
 
     assertThatThrownBy(() -> run(TestContext.of("{}"))).hasMessageContaining("Content-Encoding");
     assertThat(server.requests().getFirst()).contains("Accept-Encoding: identity");
+  }
+
+  @Test
+  void jsonWithoutALengthIsAResultOnlyIfItIsComplete() throws Exception {
+    String head = "HTTP/1.0 200 OK\r\nContent-Type: application/json\r\n\r\n";
+    answers.addAll(List.of(head + "[1, 2", head, head + "[1, 2]"));
+
+    assertThatThrownBy(() -> run(TestContext.of("{}"))).hasMessageContaining("cut off");
+    assertThatThrownBy(() -> run(TestContext.of("{}"))).hasMessageContaining("cut off");
+    assertThat(run(TestContext.of("{}")).bytes().text()).isEqualTo("[1, 2]");
   }
 
   @Test
