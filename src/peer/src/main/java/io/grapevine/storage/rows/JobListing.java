@@ -85,8 +85,7 @@ public record JobListing(Database database) {
 
   /**
    * Reads a page in index order, so that the scan does not have to skip children or jobs in other
-   * states. Unless a filter has its own index, this uses one range scan of {@code jobs_listed} or
-   * {@code jobs_retriable} per status.
+   * states. Unless a filter has its own index, this uses one range scan per status.
    */
   private List<Listed> page(JobQuery query, WhereClause where) {
     boolean isRetriable = query.scope() instanceof Scope.Retriable;
@@ -96,11 +95,10 @@ public record JobListing(Database database) {
             + " AS sort_id FROM ${schema}.jobs";
     String order =
         "ORDER BY sort_id %s LIMIT %s".formatted(isRetriable ? "ASC" : "DESC", query.limit() + 1);
-    List<String> statuses =
+    List<JobStatus> statuses =
         Stream.of(JobStatus.values())
             .filter(it -> query.statuses().isEmpty() || query.statuses().contains(it))
             .filter(it -> !it.isFinal() || !Objects.equals(query.isRetrying(), true))
-            .map(it -> "'" + it + "'")
             .toList();
     if (statuses.isEmpty()) {
       return List.of();
@@ -114,19 +112,20 @@ public record JobListing(Database database) {
           statuses.stream()
               .map(
                   it ->
-                      "SELECT * FROM (%s%sAND %s = %s %s) one"
+                      "SELECT * FROM (%s%sAND %s = '%s' %s) one"
                           .formatted(
                               select,
                               where,
-                              isRetriable ? "outcome" : "coalesce(outcome, status)",
+                              indexedStatus(query, it),
                               it,
                               order))
               .collect(Collectors.joining(" UNION ALL ", "", " " + order));
       return listed(ranges, where);
     }
     if (!query.statuses().isEmpty()) {
+      String names = statuses.stream().map(it -> "'" + it + "'").collect(Collectors.joining(", "));
       // The extra '' argument keeps the planner from choosing jobs_listed over the filter's index.
-      where.and("coalesce(outcome, status, '') IN (%s)".formatted(String.join(", ", statuses)));
+      where.and("coalesce(outcome, status, '') IN (%s)".formatted(names));
       if (Set.of(JobStatus.DIALING, JobStatus.RUNNING).containsAll(query.statuses())) {
         // Narrow the scan: only claimed jobs and parents can be running, and there are few of them.
         where.and(
@@ -135,6 +134,19 @@ public record JobListing(Database database) {
       }
     }
     return listed(select + where + order, where);
+  }
+
+  /**
+   * Returns the expression for a job's status that selects the best index: {@code jobs_retriable},
+   * {@code jobs_of_client} or {@code jobs_of_type}, or else {@code jobs_listed}.
+   */
+  private static String indexedStatus(JobQuery query, JobStatus status) {
+    if (query.scope() instanceof Scope.Retriable) {
+      return "outcome";
+    }
+    boolean hasClientOrType =
+        query.type() != null || query.submitter() != null || !query.caller().isAdministrator();
+    return status.isFinal() && hasClientOrType ? "(outcome || '')" : "coalesce(outcome, status)";
   }
 
   /**

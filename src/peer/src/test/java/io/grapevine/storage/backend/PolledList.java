@@ -1,5 +1,6 @@
 package io.grapevine.storage.backend;
 
+import io.grapevine.job.WorkType;
 import static java.util.Objects.requireNonNull;
 
 import io.grapevine.coordination.Caller;
@@ -31,6 +32,7 @@ record PolledList(String name, String sql, List<Object> values) {
   private static final JobId JOB = new JobId(new UUID(1, 0));
 
   private static final Set<JobStatus> RUNNING = Set.of(JobStatus.RUNNING);
+  private static final Set<JobStatus> SUCCEEDED = Set.of(JobStatus.SUCCEEDED);
   private static final Set<JobStatus> DEAD =
       Set.of(JobStatus.FAILED, JobStatus.REFUSED, JobStatus.EXPIRED);
 
@@ -40,6 +42,8 @@ record PolledList(String name, String sql, List<Object> values) {
     lists.put("latest", page());
     lists.put("older", page().before(new JobId(new UUID(1, 500))));
     lists.put("own", page().caller(Caller.named("ada")));
+    lists.put("own_successes", page().statuses(SUCCEEDED).caller(Caller.named("bob")));
+    lists.put("successes_of_type", page().statuses(SUCCEEDED).type(new WorkType("rare")));
     lists.put("running", page().statuses(RUNNING));
     lists.put("own_running", page().statuses(RUNNING).caller(Caller.named("bob")));
     lists.put("waiting", page().statuses(Set.of(JobStatus.QUEUED, JobStatus.DIALING)));
