@@ -96,11 +96,6 @@ public final class ParentStep {
    */
   private static final int GROUP_LIMIT = 4;
 
-  /**
-   * The estimated overhead of a child's rows in bytes, which counts towards the retention limits.
-   */
-  private static final int ROW_BYTES = 1 << 10;
-
   /** The dependencies shared by all parent steps of one requester. */
   public record Context(
       PeerId self,
@@ -530,7 +525,7 @@ public final class ParentStep {
     long newBytes =
         state.phase() == Phase.JOINING ? 0 : payload.largeParts().mapToLong(Blob::size).sum();
     DiskSpace disk = context.database().diskSpace();
-    if (!disk.fitsResult(ROW_BYTES + 1 + payload.inlineSize())
+    if (!disk.fitsResult(JobTables.ROW_BYTES + payload.inlineSize())
         || newBytes > Math.max(0, disk.aboveReserve())) {
       throw new DiskFullException(payload.body().size(), null);
     }
@@ -596,7 +591,7 @@ public final class ParentStep {
           state.ended(
               child.job(),
               child.outcome(),
-              isAdopted ? 0 : child.bytes() + ROW_BYTES,
+              isAdopted ? 0 : child.bytes() + JobTables.ROW_BYTES,
               child.isBlank());
       writes.add(
           batch -> {

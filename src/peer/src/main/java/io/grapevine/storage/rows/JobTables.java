@@ -49,7 +49,7 @@ public record JobTables(
    * The approximate size of a job's rows and index entries in bytes, excluding its payload, result
    * and log.
    */
-  public static final int ROW_BYTES = 2 << 10;
+  public static final int ROW_BYTES = 3 << 10;
 
   public JobTables(PeerId self, Database database, InstantSource clock) {
     this(
