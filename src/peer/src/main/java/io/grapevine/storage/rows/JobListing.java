@@ -113,12 +113,7 @@ public record JobListing(Database database) {
               .map(
                   it ->
                       "SELECT * FROM (%s%sAND %s = '%s' %s) one"
-                          .formatted(
-                              select,
-                              where,
-                              indexedStatus(query, it),
-                              it,
-                              order))
+                          .formatted(select, where, indexedStatus(query, it), it, order))
               .collect(Collectors.joining(" UNION ALL ", "", " " + order));
       return listed(ranges, where);
     }

@@ -1,6 +1,5 @@
 package io.grapevine.storage.backend;
 
-import io.grapevine.job.WorkType;
 import static java.util.Objects.requireNonNull;
 
 import io.grapevine.coordination.Caller;
@@ -8,6 +7,7 @@ import io.grapevine.coordination.store.JobQuery;
 import io.grapevine.coordination.store.JobQueryBuilder;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.WorkType;
 import io.grapevine.storage.rows.JobListing;
 import io.grapevine.storage.sql.Database;
 import java.util.ArrayList;

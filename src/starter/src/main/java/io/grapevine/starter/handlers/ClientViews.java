@@ -131,6 +131,8 @@ public final class ClientViews {
       implements ScheduleInfo {}
 
   /**
+   * The result of a job.
+   *
    * @param onDownload gets the digests of the stored files that the application has read whole
    */
   public record Result(
