@@ -117,7 +117,7 @@ public record JobSubmission(
    * declaration may change. They would become the job's own options if a client submitted the
    * result again.
    */
-  static JobSubmission template(WorkType type, RawJson payload, JobOptions options) {
+  static JobSubmission template(WorkType type, @Nullable RawJson payload, JobOptions options) {
     return of(type, payload, OptionRules.withoutDeclarable(options), options.namedDelivery());
   }
 
