@@ -443,9 +443,9 @@ WITH RECURSIVE accounts AS (
 -- name: count_recent_ends
 ${with_accounts}
 SELECT type, (finished_at - :start) / :period AS period_index, outcome = 'SUCCEEDED' AS succeeded, count(*) AS job_count
-FROM accounts CROSS JOIN ${schema}.jobs
+FROM accounts CROSS JOIN (VALUES (0), (1)) flags CROSS JOIN ${schema}.jobs
 WHERE ending <> 'CANCELLED'
-  AND id ${in SELECT id FROM ${schema}.jobs WHERE outcome = ending AND client = name AND unprotected IN (0, 1) AND finished_at >= :start}
+  AND id ${in SELECT id FROM ${schema}.jobs WHERE outcome = ending AND client = name AND unprotected = flags.column1 AND finished_at >= :start}
 GROUP BY 1, 2, 3
 
 -- name: is_finished_series
