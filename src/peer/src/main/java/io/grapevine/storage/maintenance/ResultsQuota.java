@@ -35,8 +35,8 @@ import org.springframework.jdbc.core.RowCallbackHandler;
  * accepted still store their results.
  *
  * <p>{@link FileRetention} supplies the sizes of the files. The rows are counted here, by a scan
- * that takes about a second for five million jobs. It is repeated only when the sum may have
- * changed by a hundredth, or while the limit is reached. Thread-safe.
+ * that takes a few seconds for five million jobs. It is repeated only when the sum may have changed
+ * by a hundredth, or while the limit is reached. Thread-safe.
  */
 public final class ResultsQuota implements AutoCloseable {
   /** The default limit on results in PostgreSQL, whose disk a peer cannot measure. */
