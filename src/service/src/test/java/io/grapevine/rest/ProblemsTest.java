@@ -279,7 +279,10 @@ class ProblemsTest extends RestTest {
   @Test
   void tooLargeHeaderIsAProblem() throws Exception {
     String answer =
-        raw("GET /api/v1/jobs HTTP/1.1\r\nHost: localhost\r\nX: " + "x".repeat(9000) + "\r\n\r\n");
+        raw(
+            "GET /api/v1/jobs HTTP/1.1\r\nHost: localhost\r\nX: "
+                + "x".repeat(33_000)
+                + "\r\n\r\n");
 
     assertThat(answer).startsWith("HTTP/1.1 4").contains("application/problem+json");
   }
