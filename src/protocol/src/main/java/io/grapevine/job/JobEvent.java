@@ -4,7 +4,6 @@ import io.grapevine.job.data.Bytes;
 import io.grapevine.job.selection.ChoiceReason;
 import io.grapevine.job.selection.ReservationId;
 import io.grapevine.job.selection.ScoredBid;
-import io.grapevine.job.selection.SlotOrigin;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Instant;
 import java.util.ArrayList;

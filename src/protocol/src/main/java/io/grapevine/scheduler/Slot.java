@@ -1,8 +1,8 @@
 package io.grapevine.scheduler;
 
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.SlotOrigin;
 import io.grapevine.job.selection.ReservationId;
-import io.grapevine.job.selection.SlotOrigin;
 
 /**
  * A slot that a worker has reserved for this requester.

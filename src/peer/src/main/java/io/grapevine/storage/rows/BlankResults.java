@@ -1,14 +1,10 @@
 package io.grapevine.storage.rows;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.job.Content;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.data.JsonText;
 import org.jspecify.annotations.Nullable;
-import tools.jackson.core.JacksonException;
-import tools.jackson.core.JsonParser;
-import tools.jackson.core.JsonToken;
 
 /**
  * Recognizes the jobs that leave their owners nothing to fetch, and so need no protection. Most
@@ -30,20 +26,6 @@ final class BlankResults {
   private static boolean hasOnlyNulls(Content result) {
     // This runs on the store's writer, so most results are ruled out before a parser is created.
     byte[] text = result.bytes().array();
-    if (text[0] == '{' || text[0] == '"') {
-      return false;
-    }
-    try (JsonParser parser = JsonText.parser(result.bytes(), UTF_8)) {
-      JsonToken token = parser.nextToken();
-      if (token != JsonToken.START_ARRAY) {
-        return token == JsonToken.VALUE_NULL && parser.nextToken() == null;
-      }
-      do {
-        token = parser.nextToken();
-      } while (token == JsonToken.VALUE_NULL);
-      return token == JsonToken.END_ARRAY && parser.nextToken() == null;
-    } catch (JacksonException _) {
-      return false;
-    }
+    return text[0] != '{' && text[0] != '"' && JsonText.hasOnlyNulls(result.bytes());
   }
 }

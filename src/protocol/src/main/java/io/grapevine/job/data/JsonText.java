@@ -83,6 +83,22 @@ public final class JsonText {
     }
   }
 
+  /** Whether the text is null, or a list without other values. */
+  public static boolean hasOnlyNulls(Bytes text) {
+    try (JsonParser parser = parser(text, UTF_8)) {
+      JsonToken token = parser.nextToken();
+      if (token != JsonToken.START_ARRAY) {
+        return token == JsonToken.VALUE_NULL && parser.nextToken() == null;
+      }
+      do {
+        token = parser.nextToken();
+      } while (token == JsonToken.VALUE_NULL);
+      return token == JsonToken.END_ARRAY && parser.nextToken() == null;
+    } catch (JacksonException _) {
+      return false;
+    }
+  }
+
   /**
    * Extracts the named members of a JSON object of any size, as strings. The map is empty if the
    * text is not an object.

@@ -1,6 +1,6 @@
-package io.grapevine.job.selection;
+package io.grapevine.job;
 
-import io.grapevine.job.Declaration;
+import io.grapevine.job.selection.OfferAnswer;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
