@@ -67,10 +67,9 @@ class PostgresBacklogTest {
   /** Half of the jobs share one file, and each of the others has its own. */
   private static final String FILES =
       """
-      INSERT INTO file_uses SELECT id, CASE WHEN due_at % 2 = 0 THEN id(7) ELSE id END, 'RESULT', client, 1, '', 1, 2, due_at, parent
-        FROM jobs;
+      INSERT INTO file_uses SELECT id, CASE WHEN due_at % 2 = 0 THEN id(7) ELSE id END, 'RESULT', client, 1, '', 1, 2, due_at, parent,
+        due_at FROM jobs;
       INSERT INTO client_files SELECT DISTINCT digest, client, state, since, size FROM file_uses;
-      UPDATE file_uses SET protected_since = since;
       INSERT INTO downloads SELECT job, digest FROM file_uses;
       INSERT INTO changed_jobs SELECT id, 0 FROM jobs;
       INSERT INTO changed_files SELECT digest, client, 0 FROM client_files;
