@@ -718,7 +718,7 @@ class JobQueueTest {
         String target =
             path.getKey()
                 .replace("/api/v1/", "")
-                .replaceAll("jobs/(cancel|delete)", "$0?label=test=none")
+                .replaceAll("jobs/(cancel|release|delete)", "$0?label=test=none")
                 .replace("{type}", "echo")
                 .replace(
                     "{id}",
