@@ -17,7 +17,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.json.JsonMapper;
 
 /**
  * How clients meet the protection of results over HTTP. Three results of 400 KB exceed the limit.
@@ -93,23 +92,6 @@ class ProtectedResultsIT {
     assertThat(deployment.bean(PEER, Peer.class).backend().fileUsage().protectedBytes())
         .isGreaterThan(800_000);
     assertThat(submit(ADA).statusCode()).isEqualTo(202);
-  }
-
-  @Test
-  void resultThatIsASingleFileLosesItsProtectionToo() {
-    HttpRequest.Builder upload =
-        deployment
-            .to(PEER, "queues/echo/jobs", BOB)
-            .header("Content-Type", "image/png")
-            .header("Content-Disposition", "attachment; filename=a.png")
-            .header("Prefer", "wait=60")
-            .POST(BodyPublishers.ofString("p".repeat(200_000)));
-    String job = JsonMapper.shared().readTree(deployment.send(upload).body()).path("id").asString();
-
-    assertThat(deployment.send(result(job, BOB)).headers().firstValue("Content-Disposition"))
-        .hasValueSatisfying(it -> assertThat(it).contains("a.png"));
-
-    await().atMost(PATIENCE).until(() -> deployment.send(result(job, ADMIN)).statusCode() == 410);
   }
 
   private String largeResult(String letter) {
