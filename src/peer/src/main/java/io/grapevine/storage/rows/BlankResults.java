@@ -1,6 +1,5 @@
 package io.grapevine.storage.rows;
 
-
 import io.grapevine.job.Content;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.data.JsonText;
