@@ -17,6 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * How clients meet the protection of results over HTTP. Three results of 400 KB exceed the limit.
@@ -92,6 +93,24 @@ class ProtectedResultsIT {
     assertThat(deployment.bean(PEER, Peer.class).backend().fileUsage().protectedBytes())
         .isGreaterThan(800_000);
     assertThat(submit(ADA).statusCode()).isEqualTo(202);
+  }
+
+  @Test
+  void resultThatIsASingleFileLosesItsProtectionToo() {
+    HttpRequest.Builder upload =
+        deployment
+            .to(PEER, "queues/echo/jobs", BOB)
+            .header("Content-Type", "application/json")
+            .header("Content-Disposition", "attachment; filename=a.json")
+            .header("Prefer", "wait=60")
+            .POST(BodyPublishers.ofString('"' + "p".repeat(200_000) + '"'));
+    JsonNode answer = JsonMapper.shared().readTree(deployment.send(upload).body());
+    assertThat(answer.at("/result/files/0/name").asString("")).as("%s", answer).isEqualTo("a.json");
+    String job = answer.path("id").asString();
+
+    assertThat(deployment.send(result(job, BOB)).statusCode()).isEqualTo(200);
+
+    await().atMost(PATIENCE).until(() -> deployment.send(result(job, ADMIN)).statusCode() == 410);
   }
 
   private String largeResult(String letter) {
