@@ -70,7 +70,7 @@ final class PythonOptions {
 
   /** The client converts times, jobs and durations to strings. */
   private static String stringType(JsonNode schema) {
-    boolean isDuration = schema.path("pattern").asString("").contains("(ms|s|m|h|d)");
+    boolean isDuration = schema.path("pattern").asString("").contains("(ms|");
     return switch (schema.path("format").asString("")) {
       case "date-time" -> "str | datetime";
       case "uuid" -> "str | Submitted";

@@ -2,10 +2,12 @@ package io.grapevine.coordination.schedule;
 
 import static java.util.Objects.requireNonNull;
 
+import java.time.DayOfWeek;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
+import java.time.Month;
 import java.time.ZoneId;
 import java.time.zone.ZoneOffsetTransition;
 import java.time.zone.ZoneRules;
@@ -14,6 +16,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.scheduling.support.CronExpression;
 
@@ -35,6 +39,13 @@ public final class Cron implements Recurrence {
 
   private static final Pattern STEP = Pattern.compile("/([^,]+)");
 
+  /** The English name of a weekday or a month, of which Spring knows only three letters. */
+  private static final Pattern FULL_NAME =
+      Pattern.compile(
+          Stream.concat(Stream.of(DayOfWeek.values()), Stream.of(Month.values()))
+              .map(Object::toString)
+              .collect(Collectors.joining("|", "(?i)\\b(", ")\\b")));
+
   private final String expression;
   private final ZoneId zone;
 
@@ -51,7 +62,8 @@ public final class Cron implements Recurrence {
     if (expression.length() > MAX_LENGTH) {
       throw new IllegalArgumentException("it has more than %s characters".formatted(MAX_LENGTH));
     }
-    this.fields = new ArrayList<>(List.of(expression.strip().split("\\p{javaWhitespace}+", -1)));
+    String abbreviated = FULL_NAME.matcher(expression).replaceAll(it -> it.group().substring(0, 3));
+    this.fields = new ArrayList<>(List.of(abbreviated.strip().split("\\p{javaWhitespace}+", -1)));
     if (fields.size() == 5) {
       Crontab.requireSameMeaningInSpring(fields);
       fields.addFirst("0");

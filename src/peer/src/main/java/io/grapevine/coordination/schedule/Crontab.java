@@ -65,7 +65,7 @@ final class Crontab {
     }
     if (!ITEM.matcher(item).matches()) {
       throw new IllegalArgumentException(
-          "'%s' is not valid in a crontab. Use numbers, names of three letters, *, ranges and steps. For ?, L, W and #, write six fields, with 0 for the seconds first"
+          "'%s' is not valid in a crontab. Use numbers, English names, *, ranges and steps. For ?, L, W and #, write six fields, with 0 for the seconds first"
               .formatted(item));
     }
   }

@@ -30,6 +30,7 @@ class CronTest {
           """
           five fields           | 15 3 * * *      | 01-01T00:00:00 01-01T02:15:00 01-02T02:15:00
           six fields            | */20 15 3 * * * | 01-01T02:15:20 01-01T02:15:40 01-02T02:15:00
+          full names            | 0 3 * january Monday | 01-01T00:00:00 01-07T02:00:00 01-14T02:00:00
           macro                 | @daily          | 01-01T00:00:00 01-01T23:00:00
           missing time          | 30 2 * * *      | 03-30T01:30:00 03-31T01:30:00 04-01T00:30:00
           start after the gap   | 30 2 * * *      | 03-31T01:10:00 03-31T01:30:00
@@ -124,8 +125,8 @@ class CronTest {
           0 3 15W * *     | write six fields
           0 3 * * 5L      | write six fields
           0 3 * * FRI#2   | write six fields
-          0 3 * * Monday  | names of three letters
-          0 3 * JAN1 *    | names of three letters
+          0 3 * * Montag  | English names
+          0 3 * JAN1 *    | English names
           """)
   void fiveFieldsThatACrontabReadsDifferentlyAreRefusedWithAdvice(
       String expression, String advice) {

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import io.grapevine.job.JobId;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.data.DurationText;
+import io.grapevine.job.data.TimeText;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.problem.ValidationErrors;
 import jakarta.validation.Validator;
@@ -12,7 +13,6 @@ import java.lang.reflect.RecordComponent;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.OffsetDateTime;
 import java.time.ZoneId;
 import java.util.Comparator;
 import java.util.List;
@@ -66,14 +66,12 @@ final class RequestModule extends SimpleModule {
         text(
             "must be a duration string with a unit, such as 500ms, 30s, 5m, 2h, 3d or PT30S",
             it -> DURATION.matcher(it).matches() ? DurationText.parse(it) : null));
-    // An unencoded plus sign in a query arrives as a space.
     addDeserializer(
         Instant.class,
-        text(
-            "must be an RFC 3339 time, such as 2026-01-31T12:00:00Z",
-            it -> OffsetDateTime.parse(it.replace(' ', '+')).toInstant()));
+        text("must be an RFC 3339 time, such as 2026-01-31T12:00:00Z", TimeText::instant));
     addDeserializer(
-        ZoneId.class, text("must be the name of a time zone, such as Europe/Berlin", ZoneId::of));
+        ZoneId.class,
+        text("must be the name of a time zone, such as Europe/Berlin", TimeText::zone));
     addDeserializer(
         JobId.class, text("must be the id of a job or batch", it -> JobId.parse(it).orElse(null)));
     addDeserializer(
@@ -275,7 +273,11 @@ final class RequestModule extends SimpleModule {
       List<String> names = Stream.of(constants).map(Object::toString).toList();
       return text(
           "must be " + enumerate(names, "or"),
-          name -> names.contains(name) ? constants[names.indexOf(name)] : null);
+          name ->
+              Stream.of(constants)
+                  .filter(it -> it.toString().equalsIgnoreCase(name))
+                  .findAny()
+                  .orElse(null));
     }
   }
 }

@@ -11,6 +11,7 @@ import io.grapevine.rest.Parameters;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -82,7 +83,7 @@ record JobFilter(
 
   private static JobStatus status(String text) {
     try {
-      return JobStatus.valueOf(text);
+      return JobStatus.valueOf(text.toUpperCase(Locale.ROOT));
     } catch (IllegalArgumentException unknown) {
       throw Parameters.invalidParameter(
           "status", "must be one or more of " + List.of(JobStatus.values()));

@@ -3,13 +3,13 @@ package io.grapevine.rest.server;
 import io.grapevine.coordination.Caller;
 import io.grapevine.job.JobId;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.data.TimeText;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.ApiClient;
 import io.grapevine.rest.ArgumentResolver;
 import io.grapevine.rest.ClientConnection;
 import io.grapevine.rest.Parameters;
 import java.time.Instant;
-import java.time.OffsetDateTime;
 import java.util.function.Function;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -29,8 +29,7 @@ class RequestArguments implements WebMvcConfigurer {
     add(registry, WorkType.class, WorkType::new);
     add(registry, Integer.class, Integer::valueOf);
     add(registry, Long.class, Long::valueOf);
-    // A plus sign in a query means a space, unless the client encodes it.
-    add(registry, Instant.class, text -> OffsetDateTime.parse(text.replace(' ', '+')).toInstant());
+    add(registry, Instant.class, TimeText::instant);
   }
 
   /**

@@ -23,9 +23,11 @@ import io.grapevine.job.FileEntry;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.OptionRules;
 import io.grapevine.job.WorkType;
+import io.grapevine.job.data.TimeText;
 import io.grapevine.starter.payloads.PathModule;
 import io.grapevine.starter.payloads.PayloadValidator;
 import io.grapevine.starter.payloads.Payloads;
+import io.grapevine.starter.settings.DurationSetting;
 import io.grapevine.starter.settings.JobProperties;
 import io.grapevine.starter.settings.StartupException;
 import io.grapevine.work.DeclaredOptions;
@@ -65,7 +67,6 @@ import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.boot.convert.DurationStyle;
 import org.springframework.core.GenericTypeResolver;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.ReactiveAdapterRegistry;
@@ -269,7 +270,7 @@ public final class MethodHandler implements WorkHandler {
 
   private static Cron cron(String expression, String zone) {
     try {
-      return new Cron(expression, zone.isEmpty() ? ZoneId.systemDefault() : ZoneId.of(zone));
+      return new Cron(expression, zone.isEmpty() ? ZoneId.systemDefault() : TimeText.zone(zone));
     } catch (IllegalArgumentException wrong) {
       throw new IllegalArgumentException(
           "its cron expression '%s' is invalid: %s".formatted(expression, wrong.getMessage()),
@@ -285,7 +286,7 @@ public final class MethodHandler implements WorkHandler {
 
   private static @Nullable Duration duration(String text) {
     require(!text.matches("\\d+"), "the duration " + text + " needs a unit, as in 30s");
-    return text.isEmpty() ? null : DurationStyle.detectAndParse(text);
+    return text.isEmpty() ? null : DurationSetting.parse(text);
   }
 
   public Optional<Recurrence> schedule() {
