@@ -148,7 +148,7 @@ class PackageArrows {
       only("dashboard", "starter.settings", "files", "org.springframework");
 
   @ArchTest
-  static final ArchRule filesDependOnlyOnJobWorkerPeerAndIdentity =
+  static final ArchRule filesDependOnlyOnJobWorkerPeerIdentityAndTheTextReader =
       only(
           "files",
           "job",
@@ -156,6 +156,7 @@ class PackageArrows {
           "libp2p.peer",
           "libp2p.identity",
           SPRING_UTILITIES,
+          "org.yaml.snakeyaml.reader",
           "org.slf4j");
 
   @ArchTest

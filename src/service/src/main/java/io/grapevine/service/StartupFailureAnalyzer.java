@@ -4,6 +4,8 @@ import io.grapevine.files.UnsafeFileException;
 import io.grapevine.libp2p.identity.KeyFileException;
 import io.grapevine.starter.settings.StartupException;
 import io.grapevine.storage.sql.StoreException;
+import java.io.UncheckedIOException;
+import java.nio.charset.CharacterCodingException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.BeanInstantiationException;
@@ -17,6 +19,7 @@ import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 import org.springframework.core.convert.ConversionFailedException;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
+import org.yaml.snakeyaml.error.YAMLException;
 
 /** Replaces the stack trace of a failed start with a message that tells the operator what to do. */
 @Order(Ordered.HIGHEST_PRECEDENCE)
@@ -29,7 +32,8 @@ final class StartupFailureAnalyzer implements FailureAnalyzer {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       String sentence =
           switch (cause) {
-            case StartupException _, KeyFileException _, StoreException _ -> cause.getMessage();
+            case StartupException _, KeyFileException _, StoreException _, UncheckedIOException _ ->
+                cause.getMessage();
             case PortInUseException taken ->
                 "HTTP port %s is in use. Stop the process that uses it, or choose another port, such as --server.port=%s."
                     .formatted(taken.getPort(), taken.getPort() + 1);
@@ -41,6 +45,10 @@ final class StartupFailureAnalyzer implements FailureAnalyzer {
             case MarkedYAMLException syntax ->
                 "A configuration file is not valid YAML in line %s: %s"
                     .formatted(syntax.getProblemMark().getLine() + 1, syntax.getProblem());
+            case YAMLException broken ->
+                broken.getCause() instanceof CharacterCodingException
+                    ? "A configuration file is not UTF-8. Save it with that encoding."
+                    : "A configuration file is not valid YAML: " + broken.getMessage();
             case JsonParseException _ -> "SPRING_APPLICATION_JSON is not a JSON object.";
             default -> null;
           };

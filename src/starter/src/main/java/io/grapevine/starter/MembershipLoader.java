@@ -2,6 +2,7 @@ package io.grapevine.starter;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.grapevine.files.UserText;
 import io.grapevine.libp2p.host.DialException;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.identity.SecretFile;
@@ -169,7 +170,7 @@ final class MembershipLoader {
             HexFormat.of().formatHex(PreSharedKey.generate(new SecureRandom()).toBytes());
         SecretFile.createIfAbsent(file, random.getBytes(UTF_8));
       }
-      ClusterSecret secret = new ClusterSecret(Files.readString(file));
+      ClusterSecret secret = new ClusterSecret(UserText.read(file));
       LOG.info(
           "This peer belongs to the cluster with network key {}",
           secret.networkKey().fingerprint());
@@ -191,7 +192,7 @@ final class MembershipLoader {
           file, PreSharedKey.generate(new SecureRandom()).toFileText().getBytes(UTF_8));
     }
     try {
-      return PreSharedKey.parseAll(Files.readString(file));
+      return PreSharedKey.parseAll(UserText.read(file));
     } catch (MalformedException wrong) {
       throw new IOException(
           "The network key in %s (grapevine.network.key-file) is malformed: %s."

@@ -16,6 +16,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
+import tools.jackson.core.exc.StreamConstraintsException;
 
 /**
  * Joins the results of a parent's children, in order, into one JSON array of any size. Bodies are
@@ -126,18 +127,18 @@ public final class JoinedResults implements AutoCloseable {
     // The second parser provides byte offsets, because ISO 8859-1 has one byte per character.
     try (JsonParser names = JsonText.parser(arguments, UTF_8);
         JsonParser offsets = JsonText.parser(arguments, ISO_8859_1)) {
-      for (next(names, offsets); next(names, offsets) != JsonToken.END_OBJECT; ) {
+      next(names, offsets);
+      for (JsonToken token = next(names, offsets); token != JsonToken.END_OBJECT; ) {
         String name = names.currentName();
-        JsonToken value = next(names, offsets);
+        next(names, offsets);
         long start = offsets.currentTokenLocation().getCharOffset();
         names.skipChildren();
         offsets.skipChildren();
-        if (value == JsonToken.VALUE_STRING) {
-          JsonText.skipString(offsets);
-        }
+        token = next(names, offsets);
         if (!name.equals(results)) {
+          long following = offsets.currentTokenLocation().getCharOffset();
           write("," + JsonText.quoted(name) + ":");
-          arguments.slice(start, offsets.currentLocation().getCharOffset()).stream()
+          arguments.slice(start, JsonText.endOfValue(arguments, start, following)).stream()
               .transferTo(json);
         }
       }
@@ -153,8 +154,12 @@ public final class JoinedResults implements AutoCloseable {
   /** Whether the results would overwrite a value in the last step's additional arguments. */
   public static boolean wouldReplace(Content arguments, String member) {
     String place = FileEntry.placeOf(member);
-    return JsonText.members(arguments.bytes(), Set.of(member)).containsKey(member)
-        || arguments.files().stream().anyMatch(it -> it.place().equals(place));
+    try {
+      return JsonText.members(arguments.bytes(), Set.of(member)).containsKey(member)
+          || arguments.files().stream().anyMatch(it -> it.place().equals(place));
+    } catch (StreamConstraintsException _) {
+      return true; // The member is a string that is too long to read.
+    }
   }
 
   private void write(String text) throws IOException {

@@ -6,9 +6,11 @@ import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.JsonText;
 import java.util.Set;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 import tools.jackson.core.exc.StreamReadException;
+import tools.jackson.core.util.JsonParserDelegate;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.ObjectReader;
@@ -57,15 +59,12 @@ final class LargeJson {
   private static final ObjectReader TREES =
       JsonMapper.shared().reader().without(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
 
-  private long weight;
-  private long longestToken;
-
   private LargeJson() {}
 
   /** Estimates the memory that {@link #read} needs, in bytes. */
   static long weigh(Bytes text, JsonNode schema) {
-    LargeJson scale = new LargeJson();
-    var _ = parse(text, schema, scale::add);
+    Scale scale = new Scale(JsonText.parser(text, UTF_8));
+    var _ = parse(scale, schema, _ -> scale.addValue());
     // The parser holds two more copies of a string's characters while it builds the string.
     return scale.weight + 3 * scale.longestToken;
   }
@@ -75,13 +74,16 @@ final class LargeJson {
     return weigh(text, NODES.objectNode().putNull("const"));
   }
 
-  /** Parses the parts of the text that the schema inspects. */
+  /**
+   * Parses the parts that the schema inspects, of a text that has been {@linkplain #weigh weighed}.
+   */
   static JsonNode read(Bytes text, JsonNode schema) {
-    return parse(text, schema, TREES::readTree);
+    return parse(JsonText.unboundedParser(text), schema, TREES::readTree);
   }
 
-  private static JsonNode parse(Bytes text, JsonNode schema, Function<JsonParser, JsonNode> whole) {
-    try (JsonParser parser = JsonText.parser(text, UTF_8)) {
+  private static JsonNode parse(
+      JsonParser parser, JsonNode schema, Function<JsonParser, JsonNode> whole) {
+    try (parser) {
       JsonNode value =
           parser.nextToken() == null ? NODES.missingNode() : value(parser, schema, whole);
       if (parser.nextToken() != null) {
@@ -123,26 +125,42 @@ final class LargeJson {
     return members;
   }
 
-  /** Adds the estimated size of the current value to the total, and skips the value. */
-  private JsonNode add(JsonParser parser) {
-    int depth = 0;
-    long position = parser.currentLocation().getCharOffset();
-    while (true) {
-      JsonToken token = parser.currentToken();
-      depth += token.isStructStart() ? 1 : token.isStructEnd() ? -1 : 0;
-      weight += token.isScalarValue() ? VALUE_BYTES : token.isStructEnd() ? 0 : CONTAINER_BYTES;
-      // The parser finds the end of a string only by reading it, so read and discard it.
-      if (token == JsonToken.VALUE_STRING) {
-        JsonText.skipString(parser);
-      }
-      long length = parser.currentLocation().getCharOffset() - position;
-      position += length;
+  /**
+   * A parser that adds up the estimated size of chosen values. It counts a token's text when it
+   * reaches the next one, because the length of a string is not known before.
+   */
+  private static final class Scale extends JsonParserDelegate {
+    private long weight;
+    private long longestToken;
+
+    /** The offset of the current token if it belongs to a chosen value, and otherwise -1. */
+    private long start = -1;
+
+    Scale(JsonParser parser) {
+      super(parser);
+    }
+
+    @Override
+    public @Nullable JsonToken nextToken() {
+      JsonToken next = super.nextToken();
+      long length = start < 0 ? 0 : currentLocation().getCharOffset() - start;
       weight += 2 * length;
       longestToken = Math.max(longestToken, length);
-      if (depth == 0) {
-        return NODES.nullNode();
+      start = -1;
+      return next;
+    }
+
+    /** Adds the current value, and skips it. */
+    JsonNode addValue() {
+      for (int depth = 0; ; nextToken()) {
+        JsonToken token = currentToken();
+        depth += token.isStructStart() ? 1 : token.isStructEnd() ? -1 : 0;
+        weight += token.isScalarValue() ? VALUE_BYTES : token.isStructEnd() ? 0 : CONTAINER_BYTES;
+        start = currentLocation().getCharOffset();
+        if (depth == 0) {
+          return NODES.nullNode();
+        }
       }
-      parser.nextToken();
     }
   }
 }

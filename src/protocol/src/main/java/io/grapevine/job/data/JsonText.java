@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
 import java.io.InputStreamReader;
-import java.io.Writer;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
@@ -40,33 +39,51 @@ public final class JsonText {
           .build();
 
   /**
-   * Creates streaming parsers for texts of any size. Names and numbers keep Jackson's default
-   * length limits.
+   * The most characters that a streaming parser buffers for one token. Jackson checks its lower
+   * limits for names and numbers only once it has buffered them whole.
    */
-  private static final JsonFactory STREAMS =
-      JsonFactory.builder()
-          .streamReadConstraints(
-              StreamReadConstraints.builder()
-                  .maxNestingDepth(MAX_DEPTH + 1)
-                  .maxStringLength(Integer.MAX_VALUE)
-                  .build())
-          .disable(TokenStreamFactory.Feature.CANONICALIZE_PROPERTY_NAMES)
-          .build();
+  private static final int MAX_TOKEN_LENGTH = 1 << 20;
+
+  private static final JsonFactory STREAMS = streams(MAX_TOKEN_LENGTH);
+  private static final JsonFactory LONG_STRINGS = streams(Integer.MAX_VALUE);
 
   private JsonText() {}
 
+  private static JsonFactory streams(int maxTokenLength) {
+    return JsonFactory.builder()
+        .streamReadConstraints(
+            StreamReadConstraints.builder()
+                .maxNestingDepth(MAX_DEPTH + 1)
+                .maxStringLength(maxTokenLength)
+                .build())
+        .disable(TokenStreamFactory.Feature.CANONICALIZE_PROPERTY_NAMES)
+        .build();
+  }
+
   /**
-   * Creates a streaming parser for JSON of any size. String values are not buffered unless the
-   * caller reads them. For input that is not on the heap, bytes that are invalid in the charset
-   * cause an error.
+   * Creates a streaming parser for JSON of any size, whose memory is bounded. A string value may
+   * have any length if the caller does not read it. For input that is not on the heap, bytes that
+   * are invalid in the charset cause an error.
    */
   public static JsonParser parser(Bytes text, Charset charset) {
+    return parser(STREAMS, text, charset);
+  }
+
+  private static JsonParser parser(JsonFactory factory, Bytes text, Charset charset) {
     // Input on the heap is parsed from a String, because allocating a Reader's buffers would
     // dominate the parse time of small documents.
     return text.source() == null
-        ? STREAMS.createParser(ObjectReadContext.empty(), new String(text.array(), charset))
-        : STREAMS.createParser(
+        ? factory.createParser(ObjectReadContext.empty(), new String(text.array(), charset))
+        : factory.createParser(
             ObjectReadContext.empty(), new InputStreamReader(text.stream(), charset.newDecoder()));
+  }
+
+  /**
+   * Creates a parser that reads strings of any length. The caller must have passed the text through
+   * {@link #parser}, and have reserved the memory for its strings.
+   */
+  public static JsonParser unboundedParser(Bytes text) {
+    return parser(LONG_STRINGS, text, UTF_8);
   }
 
   /** Whether a text of any size is exactly one JSON value in UTF-8. */
@@ -103,7 +120,8 @@ public final class JsonText {
    * Extracts the named members of a JSON object of any size, as strings. The map is empty if the
    * text is not an object.
    *
-   * @param names the names of members whose values are short, and neither objects nor arrays
+   * @param names the names of members whose values are neither objects nor arrays
+   * @throws JacksonException if such a value has more than a million characters
    */
   public static Map<String, String> members(Bytes text, Set<String> names) {
     Map<String, String> members = new LinkedHashMap<>();
@@ -178,14 +196,18 @@ public final class JsonText {
   }
 
   /**
-   * Skips the rest of the current string value. Jackson 3.0, which ships with Spring Boot 4.0, can
-   * do this only by buffering the string in memory.
+   * Returns the offset at which a value ends, given the offsets of its start and of the next token.
+   * A parser knows the end of a string only after buffering it.
    */
-  public static void skipString(JsonParser parser) {
-    if (parser.version().getMinorVersion() == 0) {
-      parser.finishToken();
-    } else {
-      parser.readString(Writer.nullWriter());
+  public static long endOfValue(Bytes text, long start, long nextToken) {
+    long end = nextToken;
+    while (true) {
+      byte[] tail = text.slice(Math.max(start, end - Bytes.MAX_PIECE), end).array();
+      for (int at = tail.length - 1; at >= 0; at--, end--) {
+        if (" \t\r\n,".indexOf(tail[at]) < 0) {
+          return end;
+        }
+      }
     }
   }
 }

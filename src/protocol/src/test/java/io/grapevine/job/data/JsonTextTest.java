@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.testing.Randomised;
+import java.io.IOException;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -16,6 +17,28 @@ class JsonTextTest {
   private static final JsonMapper STRICT =
       JsonMapper.builder().enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS).build();
   private static final String ALPHABET = "{}[]\",:\\u0a1-.eE+ \ntrufalsn9";
+
+  @ParameterizedTest
+  @ValueSource(strings = {"1", "0.", "1e", "{\""})
+  void endlessNumberOrNameIsRefusedWithoutReadingFar(String start) throws IOException {
+    byte[] digits = "1".repeat(Bytes.MAX_PIECE).getBytes(UTF_8);
+    Bytes rest =
+        Bytes.of(
+            position -> {
+              assertThat(position).isLessThan(4 << 20);
+              return digits;
+            },
+            1L << 32);
+
+    assertThat(JsonText.isWellFormed(Bytes.wrap(start.getBytes(UTF_8)).followedBy(rest))).isFalse();
+  }
+
+  @Test
+  void stringThatIsSkippedMayHaveAnyLength() throws IOException {
+    byte[] text = ("[\"" + "1".repeat(3 << 20) + "\"]").getBytes(UTF_8);
+
+    assertThat(JsonText.isWellFormed(Bytes.of(Bytes.wrap(text)::pieceAt, text.length))).isTrue();
+  }
 
   @ParameterizedTest
   @ValueSource(

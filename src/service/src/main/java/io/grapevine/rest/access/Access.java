@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.files.PrivateFiles;
 import io.grapevine.files.UnsafeFileException;
+import io.grapevine.files.UserText;
 import io.grapevine.job.data.Digest;
 import io.grapevine.libp2p.identity.SecretFile;
 import jakarta.servlet.http.HttpServletRequest;
@@ -190,7 +191,7 @@ public final class Access {
         SecretFile.createIfAbsent(file, (generated() + "\n").getBytes(UTF_8));
       }
       PrivateFiles.requireSecret(file);
-      String key = Files.readString(file).strip();
+      String key = UserText.read(file).strip();
       if (!AccessProperties.TOKEN.matcher(key).matches()) {
         throw new IOException(
             "it does not contain a key of at least 16 characters; delete it to generate a new one");

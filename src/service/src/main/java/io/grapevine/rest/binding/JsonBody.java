@@ -1,14 +1,12 @@
 package io.grapevine.rest.binding;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.grapevine.coordination.directory.PayloadError;
+import io.grapevine.files.UserText;
 import io.grapevine.job.data.JsonText;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.rest.problem.ValidationErrors;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
+import java.io.IOException;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -16,9 +14,11 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonPointer;
 import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
 import tools.jackson.core.StreamReadConstraints;
 import tools.jackson.core.StreamReadFeature;
 import tools.jackson.core.TokenStreamLocation;
+import tools.jackson.core.exc.StreamConstraintsException;
 import tools.jackson.core.json.JsonFactory;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -50,22 +50,26 @@ public final class JsonBody {
   }
 
   /**
-   * Decodes a body as UTF-8, and strips the byte order mark that some Windows programs add.
+   * Decodes a body.
    *
-   * @throws ProblemException if it is not UTF-8
+   * @throws ProblemException if it is not {@linkplain UserText text}
    */
   public static String text(byte[] body) {
     try {
-      String text = UTF_8.newDecoder().decode(ByteBuffer.wrap(body)).toString();
-      return text.startsWith("\uFEFF") ? text.substring(1) : text;
-    } catch (CharacterCodingException notText) {
-      throw malformed("The body is not UTF-8", null);
+      return UserText.of(body);
+    } catch (IOException _) {
+      throw notText();
     }
+  }
+
+  public static ProblemException notText() {
+    return malformed("The body is not UTF-8. Save it with that encoding", null);
   }
 
   /** Returns why the text is not exactly one valid JSON value, or null if it is valid. */
   public static @Nullable String syntaxError(String value) {
-    try (JsonParser parser = VALUES.createParser(value)) {
+    try (JsonParser parser =
+        VALUES.tokenStreamFactory().createParser(ObjectReadContext.empty(), value)) {
       JsonToken first = parser.nextToken();
       parser.skipChildren();
       return first == null || parser.nextToken() != null ? "is not one JSON value" : null;
@@ -102,6 +106,11 @@ public final class JsonBody {
   }
 
   private static String describe(JacksonException notJson) {
+    if (notJson instanceof StreamConstraintsException) {
+      // Jackson's message would give the limit of one parser, which allows for enclosing levels.
+      return "The JSON exceeds a limit. It may be nested %s levels deep, with 1000 digits in a number and 50000 characters in a name"
+          .formatted(JsonText.MAX_DEPTH);
+    }
     return FOR_JAVA.matcher(String.valueOf(notJson.getOriginalMessage())).replaceAll("");
   }
 }

@@ -34,19 +34,12 @@ record LargeJob(Bytes options, Bytes payload) {
   /** Member names may use this many bytes of heap without a reservation. */
   private static final int NAMES_FREE = 256 << 10;
 
-  private static final Bytes BYTE_ORDER_MARK = Bytes.wrap("\uFEFF".getBytes(UTF_8));
-
   /**
    * Finds the payload, and checks it.
    *
    * @throws ProblemException if the body is not a JSON object, or its options are too large
    */
-  static LargeJob of(Bytes sent) {
-    int mark = BYTE_ORDER_MARK.heapSize();
-    Bytes body =
-        Bytes.wrap(sent.slice(0, mark).array()).equals(BYTE_ORDER_MARK)
-            ? sent.slice(mark, sent.size())
-            : sent;
+  static LargeJob of(Bytes body) {
     long start = 0;
     long end = 0;
     // In ISO 8859-1, character offsets equal byte offsets.
@@ -56,15 +49,13 @@ record LargeJob(Bytes options, Bytes payload) {
       }
       while (end == 0 && parser.nextToken() != JsonToken.END_OBJECT) {
         boolean isPayload = parser.currentName().equals("payload");
-        JsonToken value = parser.nextToken();
+        parser.nextToken();
         long place = parser.currentTokenLocation().getCharOffset();
         parser.skipChildren();
         if (isPayload) {
-          if (value == JsonToken.VALUE_STRING) {
-            JsonText.skipString(parser);
-          }
+          parser.nextToken();
           start = place;
-          end = parser.currentLocation().getCharOffset();
+          end = JsonText.endOfValue(body, start, parser.currentTokenLocation().getCharOffset());
         }
       }
     } catch (JacksonException notJson) {
@@ -138,7 +129,7 @@ record LargeJob(Bytes options, Bytes payload) {
       return true;
     } catch (JacksonException notJson) {
       throw notJson.getCause() instanceof CharacterCodingException
-          ? JsonBody.malformed("The body is not UTF-8", null)
+          ? JsonBody.notText()
           : JsonBody.malformed(notJson);
     }
   }

@@ -63,7 +63,7 @@ final class SubmissionReader {
    * @throws ProblemException if the body is not a job
    */
   JobRequest job(Upload upload, @Nullable String idempotencyKey) throws IOException {
-    Bytes body = upload.bytes().bytes();
+    Bytes body = upload.text().bytes();
     String client = upload.client();
     if (body.source() == null) {
       return job(body.array(), client, idempotencyKey);

@@ -5,10 +5,12 @@ import static java.util.Objects.requireNonNullElse;
 import io.grapevine.coordination.store.JobFiles;
 import io.grapevine.files.DiskFullException;
 import io.grapevine.files.FileFolder;
+import io.grapevine.files.UserText;
 import io.grapevine.job.Content;
 import io.grapevine.job.data.Blob;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
+import io.grapevine.rest.binding.JsonBody;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.work.http.FormReader;
@@ -38,6 +40,20 @@ record Upload(HttpServletRequest request, String client, FileFolder.Scope scope,
     return read(body -> scope.write(out -> out.writeAll(body)));
   }
 
+  /** Reads a body whose size {@code BodyLimitFilter} limits. */
+  byte[] array() throws DiskFullException {
+    return read(InputStream::readAllBytes);
+  }
+
+  /**
+   * Reads the body as text, in plain UTF-8.
+   *
+   * @throws ProblemException if it is not text
+   */
+  Blob text() throws DiskFullException {
+    return read(body -> scope.write(out -> UserText.copy(body, out)));
+  }
+
   /**
    * Reads a raw body, a single file or a multipart form.
    *
@@ -52,6 +68,9 @@ record Upload(HttpServletRequest request, String client, FileFolder.Scope scope,
     }
     String disposition = request.getHeader(HttpHeaders.CONTENT_DISPOSITION);
     try {
+      if (Content.isJson(mediaType) && FormReader.fileNameIn(disposition) == null) {
+        return Content.of(mediaType, text());
+      }
       return read(body -> FormReader.read(mediaType, disposition, body, scope, this::referred));
     } catch (IllegalArgumentException malformed) {
       throw ProblemException.of(
@@ -79,6 +98,8 @@ record Upload(HttpServletRequest request, String client, FileFolder.Scope scope,
       return reading.from(request.getInputStream());
     } catch (DiskFullException full) {
       throw full;
+    } catch (UserText.NotTextException _) {
+      throw JsonBody.notText();
     } catch (IOException broken) {
       throw new HttpMessageNotReadableException(
           "the request body cannot be read", broken, new ServletServerHttpRequest(request));

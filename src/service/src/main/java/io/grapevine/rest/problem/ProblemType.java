@@ -12,7 +12,7 @@ public enum ProblemType {
   MALFORMED_JSON(
       400,
       "Malformed JSON",
-      "The body is not one JSON object in UTF-8 with unique member names. The detail says what is"
+      "The body is not well-formed JSON text with unique member names. The detail says what is"
           + " wrong and where."),
   INVALID_JOB(
       400,

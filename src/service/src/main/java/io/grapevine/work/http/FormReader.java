@@ -7,6 +7,7 @@ import static java.util.Objects.requireNonNullElse;
 import io.grapevine.coordination.tree.FilePlaces;
 import io.grapevine.files.BlobWriter;
 import io.grapevine.files.FileFolder;
+import io.grapevine.files.UserText;
 import io.grapevine.job.Content;
 import io.grapevine.job.FileEntry;
 import io.grapevine.job.FileList;
@@ -14,6 +15,7 @@ import io.grapevine.job.ListTypes;
 import io.grapevine.job.data.Blob;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.Digest;
+import io.grapevine.job.data.WellFormedText;
 import io.grapevine.limits.HeapBudget;
 import java.io.IOException;
 import java.io.InputStream;
@@ -105,10 +107,7 @@ public final class FormReader {
       FileFolder.Scope scope,
       Function<Digest, Blob> references)
       throws IOException {
-    String fileName =
-        disposition == null || disposition.isBlank()
-            ? null
-            : parseDisposition(disposition).getFilename();
+    String fileName = fileNameIn(disposition);
     if (fileName != null) {
       return Content.ofFile(fileName, mediaType, scope.write(out -> out.writeAll(body)));
     }
@@ -131,6 +130,17 @@ public final class FormReader {
       throw new IllegalArgumentException(
           "a part is incomplete, or its headers are too long", malformed);
     }
+  }
+
+  /**
+   * Returns the file name in a {@code Content-Disposition} header, if there is one.
+   *
+   * @throws IllegalArgumentException if the header is malformed
+   */
+  public static @Nullable String fileNameIn(@Nullable String disposition) {
+    return disposition == null || disposition.isBlank()
+        ? null
+        : parseDisposition(disposition).getFilename();
   }
 
   private static ContentDisposition parseDisposition(String header) {
@@ -171,6 +181,7 @@ public final class FormReader {
 
   private Blob readFlat(FileList.Builder files) throws IOException {
     Blob json = scope.write(this::copyPart);
+    count = 0;
     for (Part part; (part = next()) != null; ) {
       String place =
           part.name().equals(ROOT)
@@ -238,11 +249,22 @@ public final class FormReader {
       Assert.isTrue(
           text.size() <= MAX_TEXT_SIZE,
           "a text field can be at most 1 MiB; send larger content as a file");
-      return new Field(part.name(), text.text(), "", 0, null);
+      return new Field(part.name(), decode(part, text.array()), "", 0, null);
     }
     FileEntry file = readFile(part);
     return new Field(
         part.name(), file.name(), file.mediaType(), file.blob().size(), file.blob().digest());
+  }
+
+  private static String decode(Part field, byte[] value) {
+    try {
+      return UserText.of(value, field.mediaType());
+    } catch (IOException notText) {
+      throw new IllegalArgumentException(
+          "in the field %s, %s"
+              .formatted(WellFormedText.shortened(field.name(), 100), notText.getMessage()),
+          notText);
+    }
   }
 
   private FileEntry readFile(Part part) throws IOException {
@@ -271,7 +293,7 @@ public final class FormReader {
   }
 
   private Part readHeaders() throws IOException {
-    Assert.isTrue(count++ <= FileList.MAX_FILES, "a form can have at most 100000 files and fields");
+    Assert.isTrue(count++ < FileList.MAX_FILES, "a form can have at most 100000 files and fields");
     Map<String, String> headers = new HashMap<>();
     parts
         .readHeaders()
