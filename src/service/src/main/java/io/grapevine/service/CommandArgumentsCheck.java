@@ -48,13 +48,12 @@ final class CommandArgumentsCheck {
           argument.getName()
               + " has a ${...} that Spring would replace. Write \\${ to leave it to the shell.");
     }
-    // YAML 1.1 reads 16:9 as 969, and off as false. It also reads null as no value, which Spring
-    // turns into an empty string.
-    return argument.getValue() instanceof CharSequence text && !text.isEmpty()
+    // YAML reads null and ~ as no value, which Spring turns into an empty string.
+    return !argument.getValue().toString().isEmpty()
         ? Optional.empty()
         : Optional.of(
             argument.getName()
-                + " is empty or not a string, so YAML may have changed it. Put it in quotes, or"
-                + " pass an empty argument through sh -c.");
+                + " is empty, or YAML has read it as null. Put it in quotes, or pass an empty"
+                + " argument through sh -c.");
   }
 }

@@ -2,10 +2,13 @@ package io.grapevine.service;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.grapevine.starter.settings.SettingsCheck;
 import io.grapevine.starter.settings.StartupException;
 import java.io.IOException;
+import java.nio.charset.Charset;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Locale;
@@ -16,6 +19,7 @@ import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -23,6 +27,7 @@ import org.springframework.boot.context.properties.bind.BindException;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.boot.env.OriginTrackedMapPropertySource;
+import org.springframework.boot.env.PropertiesPropertySourceLoader;
 import org.springframework.boot.env.YamlPropertySourceLoader;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -32,6 +37,7 @@ import org.springframework.core.env.SimpleCommandLinePropertySource;
 import org.springframework.core.env.StandardEnvironment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.core.io.ByteArrayResource;
+import org.springframework.core.io.FileSystemResource;
 
 public class SettingsCheckTest {
 
@@ -84,7 +90,7 @@ public class SettingsCheckTest {
         "'${GAIN:-6}', to the shell",
         "'\\${GAIN:-6}',",
         "null, in quotes",
-        "-9, in quotes",
+        "-9,",
         "'16:9',",
         "'', in quotes"
       })
@@ -94,6 +100,67 @@ public class SettingsCheckTest {
         "grapevine.process.commands.convert:\n  arguments: [ffmpeg, %s]".formatted(argument);
 
     assertThat(mistakesOfYaml(yaml)).matches(advice == null ? "" : ".*" + advice + "[.,].*");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      quoteCharacter = '`',
+      value = {
+        "worker.attributes.python, 3.10, true",
+        "worker.attributes.country, NO, true",
+        "worker.attributes.rack, 010, true",
+        "access.keys.ada.key, 1_000_000_000_000_000_000, true",
+        "name, 0x1F, true",
+        "name, {a: 1}, true",
+        "worker.attributes.python, '3.10', false",
+        "worker.attributes.python, 3.14, false",
+        "worker.attributes.gpu, true, false",
+        "network.mdns, no, false",
+        "jobs.drain-limit, 1m30s, false"
+      })
+  void textIsRefusedOnlyIfYamlWouldChangeIt(String setting, String value, boolean isRefused)
+      throws IOException {
+    String right = setting.startsWith("access") ? "\ngrapevine.access.keys.ada.right: read" : "";
+
+    assertThat(mistakesOfYaml("grapevine.%s: %s%s".formatted(setting, value, right)))
+        .matches(isRefused ? "grapevine." + setting + " takes text.* in quotes.*" : "");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"UTF-8, true", "ISO-8859-1, false"})
+  void propertiesFileIsRefusedIfSpringWouldGarbleIt(
+      Charset saved, boolean isRefused, @TempDir Path folder) throws IOException {
+    Path file =
+        Files.writeString(
+            folder.resolve("a.properties"), "grapevine.worker.attributes.city=Köln", saved);
+    StandardEnvironment environment = environment(Map.of(), Map.of());
+    new PropertiesPropertySourceLoader()
+        .load("file", new FileSystemResource(file))
+        .forEach(environment.getPropertySources()::addFirst);
+
+    assertThat(mistakes(environment)).matches(isRefused ? ".*city is saved as UTF-8.*" : "");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"NO, true", "3.10, true", "3, false", "rack, false"})
+  void keyIsRefusedOnlyIfYamlWouldChangeIt(String key, boolean isRefused) throws IOException {
+    assertThat(mistakesOfYaml("grapevine.worker.attributes: {%s: x}".formatted(key)))
+        .matches(isRefused ? "YAML has changed the key " + key + " .*" : "");
+  }
+
+  @Test
+  void yamlThatIsNotUtf8GetsOneSentence() {
+    Throwable failure =
+        catchThrowable(
+            () ->
+                new YamlPropertySourceLoader()
+                    .load(
+                        "file",
+                        new ByteArrayResource(new byte[] {'a', ':', ' ', (byte) 0xEB, '\n'})));
+
+    assertThat(
+            Objects.requireNonNull(new StartupFailureAnalyzer().analyze(failure)).getDescription())
+        .isEqualTo("A configuration file is not UTF-8. Save it with that encoding.");
   }
 
   private static String mistakesOfYaml(String yaml) throws IOException {

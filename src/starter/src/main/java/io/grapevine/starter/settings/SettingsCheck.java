@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -43,8 +44,8 @@ import org.springframework.util.unit.DataSize;
 /**
  * Binds and validates all settings before anything starts. Spring already reports values that it
  * cannot convert. This class also rejects what Spring would accept: an unknown name, a number
- * without a unit, an unresolved variable, or a value out of range. It never prints values, since a
- * misplaced value may be a secret.
+ * without a unit, text that YAML has changed, an unresolved variable, or a value out of range. It
+ * never prints values, since a misplaced value may be a secret.
  */
 public final class SettingsCheck implements BindHandler {
 
@@ -71,6 +72,9 @@ public final class SettingsCheck implements BindHandler {
 
   /** The setting names that the binder has looked up. */
   private final Set<ConfigurationPropertyName> known = new LinkedHashSet<>();
+
+  /** The known settings that take text. */
+  private final Set<ConfigurationPropertyName> texts = new HashSet<>();
 
   private final Set<String> mistakes = new LinkedHashSet<>();
 
@@ -160,6 +164,9 @@ public final class SettingsCheck implements BindHandler {
     if (context.getDepth() > 0) {
       known.add(name);
     }
+    if (target.getType().toClass() == String.class) {
+      texts.add(name);
+    }
     return target;
   }
 
@@ -190,6 +197,9 @@ public final class SettingsCheck implements BindHandler {
         && text.equals(given.getValue())
         && text.matches("(?s).*\\$\\{[\\w.-]+}.*")) {
       mistakes.add(name + " refers to a variable that is not set.");
+    }
+    if (given != null && (result instanceof String || result instanceof Path)) {
+      TypedText.findChange(given).ifPresent(mistakes::add);
     }
     if (ConfigurationPropertyName.of("grapevine.http.endpoints").isParentOf(name)
         && given != null
@@ -246,7 +256,7 @@ public final class SettingsCheck implements BindHandler {
           mistakes.add("%s has been removed. %s".formatted(removed.name(), removed.advice()));
         }
       } else if (new UnboundElementsSourceFilter().apply(source)) {
-        mistakes.add("There is no setting %s. %s".formatted(name, advice(name)));
+        mistakes.add(describeUnknown(name));
       } else if (!IGNORED_VARIABLES.contains(name.toString())
           && known.stream().noneMatch(one -> letters(one).equals(letters(name)))) {
         // Only a warning, because clients and Kubernetes also set variables named GRAPEVINE_*.
@@ -266,6 +276,14 @@ public final class SettingsCheck implements BindHandler {
     return name.toString().replaceAll("[.-]", "");
   }
 
+  private String describeUnknown(ConfigurationPropertyName name) {
+    return texts.stream()
+        .filter(text -> text.isAncestorOf(name))
+        .findAny()
+        .map("%s takes text. Put its value in quotes, or in a block after |."::formatted)
+        .orElseGet(() -> "There is no setting %s. %s".formatted(name, advice(name)));
+  }
+
   private String advice(ConfigurationPropertyName unknown) {
     List<String> siblings =
         known.stream()
@@ -280,6 +298,7 @@ public final class SettingsCheck implements BindHandler {
 
   /** Registers the converters for the types used in Grapevine's settings. */
   public static void addConverters(ConverterRegistry registry) {
+    registry.addConverter(new DurationSetting());
     addConverter(registry, Multiaddr.class, Multiaddr::parse);
     addConverter(registry, NetworkRange.class, NetworkRange::parse);
   }
