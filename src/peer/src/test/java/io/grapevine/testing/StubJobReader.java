@@ -24,6 +24,11 @@ public interface StubJobReader extends JobReader {
   }
 
   @Override
+  default List<List<JobId>> pagesOf(List<JobId> ids) {
+    return ids.isEmpty() ? List.of() : List.of(ids);
+  }
+
+  @Override
   default Set<JobId> unfinishedAmong(List<JobId> ids) {
     return findAll(ids).stream()
         .filter(job -> !job.status().isFinal())

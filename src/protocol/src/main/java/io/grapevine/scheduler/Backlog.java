@@ -10,9 +10,7 @@ import io.grapevine.scheduler.queue.JobQueue;
 import io.grapevine.scheduler.queue.KindQueue;
 import io.grapevine.scheduler.queue.Lanes;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -44,10 +42,7 @@ final class Backlog {
    */
   private static final int LANES_PER_SCAN = 100;
 
-  /**
-   * The maximum number of scans from which a lane may be missing before it is dropped, which bounds
-   * the number of lanes in memory.
-   */
+  /** The maximum number of scans from which a lane may be missing before it is dropped. */
   private static final int MAX_AGE = 16;
 
   private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
@@ -55,7 +50,7 @@ final class Backlog {
   private final JobQueue queue;
   private final FairQueue fairQueue;
   private final Effects effects;
-  private final Map<Long, Lane> lanes = new LinkedHashMap<>();
+  private final LaneTable lanes = new LaneTable();
   private int openClaims;
 
   Backlog(JobQueue queue, Effects effects) {
@@ -66,21 +61,32 @@ final class Backlog {
 
   /** The lane with this number; empty if it is not known to have stored jobs. */
   Optional<Lane> find(long number) {
-    return Optional.ofNullable(lanes.get(number)).filter(lane -> fairQueue.has(lane.id));
+    return lanes.find(number).filter(lane -> fairQueue.has(lane.id));
   }
 
   /** Returns the lane that has the given id in the fair queue. */
   Lane named(JobId id) {
-    return requireNonNull(lanes.get(id.value().getLeastSignificantBits()));
+    return lanes.find(id.value().getLeastSignificantBits()).orElseThrow();
   }
 
   private Lane laneOf(long number, JobSpec job) {
-    return lanes.computeIfAbsent(number, _ -> new Lane(number, job));
+    return lanes.find(number).orElseGet(() -> new Lane(number, job));
+  }
+
+  private void dropSurplusLanes() {
+    for (Optional<Lane> lane = lanes.surplus(); lane.isPresent(); lane = lanes.surplus()) {
+      drop(lane.get());
+    }
+  }
+
+  private void drop(Lane lane) {
+    lane.stored = 0;
+    update(lane);
   }
 
   /** The number of stored jobs. */
   int size() {
-    return lanes.values().stream().mapToInt(lane -> lane.stored).sum();
+    return lanes.all().stream().mapToInt(lane -> lane.stored).sum();
   }
 
   /** Returns the number of claims in flight. */
@@ -90,7 +96,7 @@ final class Backlog {
 
   /** Whether the job's lane already contains jobs, which this job must not overtake. */
   boolean hasJobsAhead(JobSpec job) {
-    return !lanes.isEmpty() && lanes.containsKey(Lanes.of(job));
+    return !lanes.all().isEmpty() && lanes.find(Lanes.of(job)).isPresent();
   }
 
   // Jobs in the store
@@ -100,8 +106,9 @@ final class Backlog {
     Lane lane = laneOf(Lanes.of(job), job);
     lane.stored++;
     lane.addedSinceClaim++;
-    lane.age = 0;
+    lanes.confirm(lane);
     update(lane);
+    dropSurplusLanes();
   }
 
   /**
@@ -114,16 +121,16 @@ final class Backlog {
       Lane lane = laneOf(count.lane(), count.first());
       lane.beginsWith(count.first());
       lane.stored = count.jobs();
-      lane.age = 0;
+      lanes.confirm(lane);
       update(lane);
     }
-    int maxAge = Math.min(lanes.size() / LANES_PER_SCAN, MAX_AGE);
-    for (Lane lane : List.copyOf(lanes.values())) {
+    int maxAge = Math.min(lanes.all().size() / LANES_PER_SCAN, MAX_AGE);
+    for (Lane lane : List.copyOf(lanes.all())) {
       if (lane.age++ > maxAge) {
-        lane.stored = 0;
-        update(lane);
+        drop(lane);
       }
     }
+    dropSurplusLanes();
   }
 
   /**
@@ -142,7 +149,7 @@ final class Backlog {
     } else {
       fairQueue.remove(lane.id);
       if (lane.grants.isEmpty()) {
-        lanes.remove(lane.number);
+        lanes.remove(lane);
       }
     }
   }
@@ -177,7 +184,7 @@ final class Backlog {
 
   /** Applies the store's answer to a claim. */
   Answered claimed(SchedulerEvent.Claimed answer) {
-    Lane lane = requireNonNull(lanes.get(answer.lane()));
+    Lane lane = lanes.find(answer.lane()).orElseThrow();
     Answered answered = new Answered(requireNonNull(lane.claim), requireNonNull(lane.place));
     int count = answer.jobs().size();
     if (count > 0) {
@@ -189,7 +196,7 @@ final class Backlog {
       case MORE, LIMITED -> {
         // If the count was too low, double the claim size until the next scan corrects the count.
         lane.stored = lane.stored > count ? lane.stored - count : Math.max(1, 2 * count);
-        lane.age = 0;
+        lanes.confirm(lane);
       }
       case UNKNOWN -> lane.retryAt = effects.now().plus(RETRY_DELAY);
     }

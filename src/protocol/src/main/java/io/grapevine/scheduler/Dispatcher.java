@@ -4,6 +4,7 @@ import static io.grapevine.limits.Comparables.max;
 import static io.grapevine.limits.Comparables.min;
 
 import io.grapevine.job.AwardToken;
+import io.grapevine.job.HeapSizes;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
@@ -22,6 +23,7 @@ import io.grapevine.job.selection.ScoredBid;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.BoundedMap;
 import io.grapevine.limits.Comparables;
+import io.grapevine.limits.WeighedMap;
 import io.grapevine.scheduler.Matching.Choice;
 import io.grapevine.scheduler.queue.FairQueue;
 import io.grapevine.scheduler.queue.JobQueue;
@@ -90,6 +92,9 @@ final class Dispatcher {
   /** The number of most recent offers for which responses are accepted. */
   private static final int MAX_OFFERS = 10_000;
 
+  /** The memory for those offers, which only jobs with many long requirements exhaust. */
+  private static final long MAX_OFFER_BYTES = 8L << 20;
+
   /**
    * The number of ring positions by which the start of the sample moves per second. It circles the
    * ring in about three hours, so every worker is eventually sampled while few new connections are
@@ -134,7 +139,8 @@ final class Dispatcher {
 
   private final SequencedMap<Kind, WorkerRegistry> registries = new LinkedHashMap<>();
   private final Map<WorkerOfType, Reliability> reliabilities = new BoundedMap<>(MAX_RELIABILITIES);
-  private final Map<Long, Asked> offers = new BoundedMap<>(MAX_OFFERS);
+  private final WeighedMap<Long, Asked> offers =
+      new WeighedMap<>(MAX_OFFERS, MAX_OFFER_BYTES, it -> HeapSizes.of(it.kind()));
   private long latestOffer;
 
   /** The creation time of each offer whose publication gossip has not yet confirmed. */
@@ -278,7 +284,7 @@ final class Dispatcher {
 
   private void answered(
       long offer, PeerId worker, boolean isSuitable, BiConsumer<Asked, WorkerRegistry> answer) {
-    Asked known = offers.get(offer);
+    Asked known = offers.get(offer).orElse(null);
     if (known != null) {
       registry(known.kind()).offers().answered(worker, isSuitable);
       answer.accept(known, registry(known.kind()));
@@ -291,8 +297,8 @@ final class Dispatcher {
   Optional<JobId> published(long offer, int recipients, int subscribers) {
     unreported.remove(offer);
     changed();
-    Optional<Asked> known =
-        Optional.ofNullable(offers.computeIfPresent(offer, (_, one) -> one.sentTo(recipients)));
+    Optional<Asked> known = offers.get(offer).map(one -> one.sentTo(recipients));
+    known.ifPresent(one -> offers.put(offer, one));
     known.ifPresent(one -> registry(one.kind()).offers().published(recipients, subscribers));
     return known.map(Asked::first);
   }

@@ -9,6 +9,7 @@ import io.grapevine.scheduler.queue.Lanes;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -53,16 +54,26 @@ final class Lane implements WaitingJob {
   /** The earliest time for the next claim, after a claim has failed. */
   Instant retryAt = Instant.MIN;
 
+  /** The estimated heap size of this lane when {@link LaneTable} last counted it. */
+  long countedBytes;
+
   private JobSpec sample;
 
   Lane(long number, JobSpec sample) {
     this.number = number;
     this.id = new JobId(new UUID(-1, number));
-    this.sample = withoutPayload(sample);
+    this.sample = sampleOf(sample);
   }
 
-  private static JobSpec withoutPayload(JobSpec job) {
-    return job.withPayload(job.payload().from(Bytes.absent(job.payload().size())));
+  /** Drops the large parts of a job that do not affect which worker gets it. */
+  private static JobSpec sampleOf(JobSpec job) {
+    return new JobSpec(
+        job.id(),
+        job.type(),
+        job.payload().from(Bytes.absent(job.payload().size())),
+        job.options().toBuilder().labels(Map.of()).callback(null).build(),
+        job.parent(),
+        job.client());
   }
 
   /**
@@ -70,7 +81,7 @@ final class Lane implements WaitingJob {
    * claimed most recently.
    */
   void beginsWith(JobSpec first) {
-    sample = withoutPayload(first);
+    sample = sampleOf(first);
   }
 
   @Override

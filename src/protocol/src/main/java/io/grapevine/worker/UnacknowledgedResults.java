@@ -5,8 +5,9 @@ import static io.grapevine.limits.Comparables.min;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
+import io.grapevine.job.HeapSizes;
 import io.grapevine.job.message.DeclineReason;
-import io.grapevine.limits.BoundedMap;
+import io.grapevine.limits.WeighedMap;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -45,6 +46,7 @@ final class UnacknowledgedResults {
   private static final Duration MAX_RETRY_INTERVAL = Duration.ofMinutes(1);
 
   private static final int MAX_FAILURES = 1_000;
+  private static final long MAX_FAILURE_BYTES = 8L << 20;
 
   private final WorkerContext context;
   private final WorkerConfig config;
@@ -60,7 +62,8 @@ final class UnacknowledgedResults {
    * The most recent handler failures. Failures are not acknowledged, so a requester may have missed
    * any of them.
    */
-  private final Map<Assignment, Failure> failures = new BoundedMap<>(MAX_FAILURES);
+  private final WeighedMap<Assignment, Failure> failures =
+      new WeighedMap<>(MAX_FAILURES, MAX_FAILURE_BYTES, HeapSizes::of);
 
   private long diskBytes;
   private Instant checkAt = Instant.MAX;
@@ -154,7 +157,7 @@ final class UnacknowledgedResults {
       }
       return true;
     }
-    Failure failure = failures.get(assignment);
+    Failure failure = failures.get(assignment).orElse(null);
     if (failure != null) {
       context.emit(new WorkerEffect.ConfirmAward(assignment, false));
       context.emit(new WorkerEffect.SendFailure(assignment, failure, true, Duration.ZERO));

@@ -73,6 +73,34 @@ class BacklogTest {
   }
 
   @Test
+  void clientWithTooManyLanesDisplacesOnlyItsOwnUntilAScanFindsThemAgain() {
+    JobSpec other = spec(1, REPORT, "bob", Priority.NORMAL);
+    List<JobSpec> many =
+        IntStream.range(2, 6_000)
+            .mapToObj(
+                number -> spec(number, new WorkType("resize-" + number), "ada", Priority.NORMAL))
+            .toList();
+    fixture.handle(new SchedulerEvent.Enqueued(other));
+    fixture.handle(scanOf(many));
+
+    assertThat(many.stream().filter(this::hasLane).count()).isBetween(4_000L, 5_000L);
+    assertThat(hasLane(other)).isTrue();
+    assertThat(hasLane(many.getFirst())).isFalse();
+
+    fixture.handle(scanOf(many.subList(0, 1)));
+    assertThat(hasLane(many.getFirst())).isTrue();
+  }
+
+  private static LanesSeen scanOf(List<JobSpec> heads) {
+    return new LanesSeen(
+        heads.stream().map(it -> new LanesSeen.Count(Lanes.of(it), it, 1)).toList());
+  }
+
+  private boolean hasLane(JobSpec job) {
+    return fixture.scheduler.waitReason(Lanes.of(job), fixture.now).isPresent();
+  }
+
+  @Test
   void drainGivesWaitingJobsBackAndClaimsNone() {
     fixture.worker(1, 1, SECOND);
     fixture.resume(1);

@@ -52,11 +52,11 @@ final class PolitenessPolicy {
   /** Maximum number of bytes read from a robots.txt (RFC 9309 section 2.5). */
   static final int MAX_RULES_SIZE = 500 << 10;
 
-  /**
-   * Maximum number of cached robots.txt rules across all sites. A single site can have tens of
-   * thousands.
-   */
-  private static final int MAX_RULES = 200_000;
+  /** The memory for the cached robots.txt rules of all sites. One can have tens of thousands. */
+  private static final int MAX_RULES_BYTES = 20 << 20;
+
+  /** The heap size of a rule without its path. */
+  private static final int RULE_BYTES = 80;
 
   private static final int MAX_WARNINGS = 5;
 
@@ -88,7 +88,7 @@ final class PolitenessPolicy {
   private final BoundedMap<String, AdaptiveRateLimit<Integer>> rateLimits =
       new BoundedMap<>(MAX_SITES);
 
-  private record Rules(SimpleRobotRules allowed, Instant until) {}
+  private record Rules(SimpleRobotRules allowed, Instant until, int bytes) {}
 
   /** Fetches a robots.txt. */
   @FunctionalInterface
@@ -297,7 +297,7 @@ final class PolitenessPolicy {
         result.completeExceptionally(failed);
       } else {
         // Treat other failures, such as too many redirects, as a missing robots.txt.
-        result.complete(new Rules(NO_RULES, clock.instant().plus(RULES_TTL)));
+        result.complete(new Rules(NO_RULES, clock.instant().plus(RULES_TTL), 0));
       }
     } catch (InterruptedException | RuntimeException | Error broken) {
       // Always complete the future, because jobs are waiting for it.
@@ -305,20 +305,18 @@ final class PolitenessPolicy {
     }
   }
 
-  /** Evicts the oldest sites until the number of cached rules is within the limit. */
+  /** Evicts the oldest sites until the cached rules are within the limit. */
   private void evictRules() {
     synchronized (rules) {
-      long count = rules.values().stream().mapToLong(PolitenessPolicy::size).sum();
-      while (count > MAX_RULES && rules.size() > 1) {
-        count -= size(rules.pollFirstEntry().getValue());
+      long bytes = rules.values().stream().mapToLong(PolitenessPolicy::size).sum();
+      while (bytes > MAX_RULES_BYTES && rules.size() > 1) {
+        bytes -= size(rules.pollFirstEntry().getValue());
       }
     }
   }
 
   private static int size(CompletableFuture<Rules> found) {
-    return found.isDone() && !found.isCompletedExceptionally()
-        ? found.join().allowed().getRobotRules().size()
-        : 0;
+    return found.isDone() && !found.isCompletedExceptionally() ? found.join().bytes() : 0;
   }
 
   private Rules read(FetchedPage page) {
@@ -330,7 +328,8 @@ final class PolitenessPolicy {
               page.body().bytes(),
               page.header(HttpHeaders.CONTENT_TYPE),
               List.of(ROBOT));
-      return new Rules(parsed, clock.instant().plus(RULES_TTL));
+      int bytes = page.body().bytes().length + RULE_BYTES * parsed.getRobotRules().size();
+      return new Rules(parsed, clock.instant().plus(RULES_TTL), bytes);
     }
     if (page.statusCode() / 100 == 5 || page.statusCode() == 429) {
       if (!Responses.isLimit(page.statusCode(), retryAfter(page))) {
@@ -341,6 +340,6 @@ final class PolitenessPolicy {
           "%s answered with status %s, so the site is temporarily closed to robots"
               .formatted(page.address(), page.statusCode()));
     }
-    return new Rules(NO_RULES, clock.instant().plus(RULES_TTL));
+    return new Rules(NO_RULES, clock.instant().plus(RULES_TTL), 0);
   }
 }

@@ -3,6 +3,7 @@ package io.grapevine.coordination.peer;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.loop.EventLoop;
 import io.grapevine.coordination.loop.EventPriority;
+import io.grapevine.coordination.store.JobPage;
 import io.grapevine.coordination.store.JobQuery;
 import io.grapevine.coordination.store.JobStore;
 import io.grapevine.job.Job;
@@ -12,6 +13,8 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.worker.WorkerEvent;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
@@ -149,12 +152,24 @@ final class GracefulShutdown {
     sent.await(SENDING_LIMIT.toNanos(), TimeUnit.NANOSECONDS);
   }
 
+  private static List<Job> newestJobs(JobStore store) {
+    List<Job> jobs = new ArrayList<>();
+    JobId cursor = null;
+    do {
+      JobPage page =
+          store.list(JobQuery.builder(MAX_CANCELLED - jobs.size()).before(cursor).build());
+      jobs.addAll(page.jobs());
+      cursor = page.next();
+    } while (cursor != null && jobs.size() < MAX_CANCELLED);
+    return jobs;
+  }
+
   /** Cancels the unclaimed jobs in the store, which the scheduler does not track individually. */
   private void cancelWaitingJobs() throws InterruptedException {
     JobStore store = components.store();
     try {
       Set<JobId> waiting =
-          store.list(JobQuery.builder(MAX_CANCELLED).build()).jobs().stream()
+          newestJobs(store).stream()
               .filter(job -> job.status() != JobStatus.SCHEDULED && !job.status().isFinal())
               .map(Job::id)
               .filter(id -> !store.isClaimed(id))

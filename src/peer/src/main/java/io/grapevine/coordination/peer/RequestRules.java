@@ -256,6 +256,7 @@ final class RequestRules {
         .flatMap(request -> request.options().predecessors().stream())
         .distinct()
         .gather(Gatherers.windowFixed(BulkSubmission.MAX_JOBS))
+        .flatMap(ids -> store.pagesOf(ids).stream())
         .flatMap(ids -> store.findAll(ids).stream())
         .filter(job -> mayPrecede(job.spec(), requests.getFirst()))
         .map(Job::id)

@@ -24,8 +24,12 @@ public interface JobReader {
 
   /**
    * Returns the stored jobs with the given ids, in no particular order. Unknown ids are skipped.
+   * The ids must be one {@linkplain #pagesOf page}.
    */
   Collection<Job> findAll(List<JobId> ids);
+
+  /** Splits ids, in their order, into pages whose jobs take a few megabytes at most. */
+  List<List<JobId>> pagesOf(List<JobId> ids);
 
   /** Returns the subset of the given ids whose jobs exist and have no outcome yet. */
   Set<JobId> unfinishedAmong(List<JobId> ids);
@@ -75,8 +79,8 @@ public interface JobReader {
   Optional<CallbackStatus> callbackStatus(Job job);
 
   /**
-   * Returns a page of the jobs that match the query. As with {@link #find}, payload bytes may be
-   * missing.
+   * Returns a page of the jobs that match the query. It ends before the query's limit if the jobs
+   * are large. As with {@link #find}, payload bytes may be missing.
    */
   JobPage list(JobQuery query);
 }

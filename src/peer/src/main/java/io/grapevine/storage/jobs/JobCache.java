@@ -1,12 +1,12 @@
 package io.grapevine.storage.jobs;
 
 import io.grapevine.job.Content;
+import io.grapevine.job.HeapSizes;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
+import io.grapevine.limits.WeighedMap;
 import io.grapevine.storage.sql.Notifications;
-import java.util.LinkedHashMap;
 import java.util.Optional;
-import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,8 +22,8 @@ public final class JobCache {
   private static final String DELETED_HINT = "deleted:";
 
   private final Notifications notifications;
-  private final SequencedMap<JobId, Finished> jobs = new LinkedHashMap<>();
-  private long bytes;
+  private final WeighedMap<JobId, Finished> jobs =
+      new WeighedMap<>(MAX_JOBS, MAX_BYTES, Finished::size);
 
   public JobCache(Notifications notifications) {
     this.notifications = notifications;
@@ -44,15 +44,9 @@ public final class JobCache {
    * @param job the job without the bytes of its payload
    */
   synchronized void addFinished(Job job, @Nullable Content result) {
-    Finished finished = new Finished(job, result);
-    if (finished.size() > MAX_BYTES) {
-      return;
-    }
-    evict(job.id());
-    jobs.put(job.id(), finished);
-    bytes += finished.size();
-    while (jobs.size() > MAX_JOBS || bytes > MAX_BYTES) {
-      bytes -= jobs.pollFirstEntry().getValue().size();
+    long size = HeapSizes.of(job) + (result == null ? 0 : result.inlineSize());
+    if (size <= MAX_BYTES) {
+      jobs.put(job.id(), new Finished(job, result, size));
     }
   }
 
@@ -71,27 +65,16 @@ public final class JobCache {
   }
 
   private synchronized void evict(JobId id) {
-    Finished removed = jobs.remove(id);
-    bytes -= removed == null ? 0 : removed.size();
+    jobs.remove(id);
   }
 
   public synchronized void clear() {
     jobs.clear();
-    bytes = 0;
   }
 
   private synchronized Optional<Finished> finished(JobId id) {
-    return Optional.ofNullable(jobs.get(id));
+    return jobs.get(id);
   }
 
-  /**
-   * @param job the job without the bytes of its payload
-   */
-  private record Finished(Job job, @Nullable Content result) {
-    private static final int OVERHEAD_BYTES = 1_024;
-
-    long size() {
-      return OVERHEAD_BYTES + (result == null ? 0L : result.inlineSize());
-    }
-  }
+  private record Finished(Job job, @Nullable Content result, long size) {}
 }

@@ -464,6 +464,11 @@ public final class SqlJobStore implements JobStore {
   }
 
   @Override
+  public List<List<JobId>> pagesOf(List<JobId> ids) {
+    return read(() -> tables.pagesOf(ids));
+  }
+
+  @Override
   public Set<JobId> unfinishedAmong(List<JobId> ids) {
     return read(
         database.query(tables.sql("unfinished_among").with("ids", ids), JobTables::id)::set);
@@ -538,8 +543,9 @@ public final class SqlJobStore implements JobStore {
     return read(
         () -> {
           List<JobListing.Listed> page = new JobListing(database).page(query);
-          List<JobId> shown =
+          List<JobId> asked =
               page.stream().limit(query.limit()).map(JobListing.Listed::id).toList();
+          List<JobId> shown = tables.pagesOf(asked).stream().findFirst().orElse(List.of());
           // Collect the jobs in a single pass, so that a job that finishes concurrently is not
           // missed.
           Map<JobId, Job> found = new HashMap<>();

@@ -61,7 +61,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
-import org.springframework.jdbc.core.RowMapper;
 
 /**
  * Runs one step of a parent job. Over successive steps, a parent validates its list of children,
@@ -132,10 +131,14 @@ public final class ParentStep {
       @Nullable String cancellation,
       Instant expiresAt) {}
 
-  /** A finished child that the parent has not counted yet. */
-  private record Uncounted(
+  /**
+   * The columns of a child that its parent needs, so that it never decodes the child's history.
+   *
+   * @param outcome null if the child is unfinished or has been deleted
+   */
+  private record ChildRow(
       JobId job,
-      JobStatus outcome,
+      @Nullable JobStatus outcome,
       long bytes,
       int place,
       String type,
@@ -431,17 +434,17 @@ public final class ParentStep {
   private void expand() throws IOException {
     int place = state.made();
     int end = Math.min(state.listed(), place + MAX_CHILDREN_PER_STEP);
-    Map<Integer, Job> earlier = earlierChildren(place, end);
+    Map<Integer, ChildRow> earlier = earlierChildren(place, end);
     Content list = list();
     ChildList entries = new ChildList(list, spec.type(), state.offset());
     for (long bytes = 0; place < end && bytes < MAX_BYTES_PER_STEP; ) {
       Child child = requireNonNull(entries.next());
-      Job before = earlier.get(++place);
-      link(
-          place,
-          before != null && before.status() == JobStatus.SUCCEEDED
-              ? adopt(before)
-              : insert(grouped(retried(child, before))));
+      ChildRow before = earlier.get(++place);
+      if (before != null && before.outcome() == JobStatus.SUCCEEDED) {
+        adopt(before);
+      } else {
+        link(place, insert(grouped(retried(child, before))), 0);
+      }
       bytes +=
           child.payload().body().size() + FILE_ROW_WEIGHT * child.payload().files().text().size();
     }
@@ -465,30 +468,57 @@ public final class ParentStep {
         });
   }
 
-  /** Makes a child of an earlier job in the series a child of this one. */
-  private JobId adopt(Job earlier) {
+  /**
+   * Makes a successful child of an earlier job in the series a child of this one, and counts it at
+   * once. The size of the series already includes it, through the job that has made it.
+   */
+  private void adopt(ChildRow earlier) {
     writes.add(
-        batch -> batch.add(sql("adopt_child").with("id", earlier.id()).with("parent", spec.id())));
-    return earlier.id();
+        batch -> batch.add(sql("adopt_child").with("id", earlier.job()).with("parent", spec.id())));
+    link(earlier.place(), earlier.job(), recordEnd(earlier, 0));
+  }
+
+  /** Counts a finished child, and returns its position in the order of completion. */
+  private int recordEnd(ChildRow child, long bytes) {
+    Optional.ofNullable(child.codeVersion()).ifPresent(it -> state.ranWith(child.type(), it));
+    return state.ended(child.job(), requireNonNull(child.outcome()), bytes, child.isBlank());
   }
 
   /**
    * Returns, by position, the newest child that an earlier job has made from the same list. A
    * parent makes its children in order, so each of those jobs covers a prefix of the list.
    */
-  private Map<Integer, Job> earlierChildren(int after, int end) {
-    List<JobId> ids = new ArrayList<>();
+  private Map<Integer, ChildRow> earlierChildren(int after, int end) {
+    Map<Integer, ChildRow> byPlace = new HashMap<>();
     for (JobId parent :
         row.generation() == 0 ? List.<JobId>of() : earlierParents("earlier_parents")) {
-      if (after + ids.size() < end) {
-        ids.addAll(childrenBetween(parent, after + ids.size(), end));
+      if (after + byPlace.size() < end) {
+        Sql rest =
+            sql("states_between")
+                .with("parent", parent)
+                .with("after", after + byPlace.size())
+                .with("up_to", end);
+        context
+            .database()
+            .list(rest, ParentStep::childRow)
+            .forEach(it -> byPlace.put(it.place(), it));
       }
     }
-    Map<Integer, Job> byPlace = new HashMap<>();
-    if (!ids.isEmpty()) {
-      tables.findAll(ids).forEach((id, child) -> byPlace.put(after + 1 + ids.indexOf(id), child));
-    }
+    byPlace.values().removeIf(child -> child.outcome() == null);
     return byPlace;
+  }
+
+  private static ChildRow childRow(ResultSet row, int number) throws SQLException {
+    String outcome = row.getString("outcome");
+    return new ChildRow(
+        Columns.job(row, "id"),
+        outcome == null ? null : JobStatus.valueOf(outcome),
+        row.getLong("content_size"),
+        row.getInt("place"),
+        row.getString("type"),
+        row.getString("code_version"),
+        row.getInt("out_of_space") == 1,
+        row.getInt("unprotected") == 1);
   }
 
   private List<JobId> childrenBetween(JobId parent, int after, int end) {
@@ -497,13 +527,13 @@ public final class ParentStep {
     return context.database().list(between, JobTables::id);
   }
 
-  private static Child retried(Child child, @Nullable Job before) {
+  private static Child retried(Child child, @Nullable ChildRow before) {
     return before == null
         ? child
         : new Child(
             child.type(),
             child.payload(),
-            child.options().toBuilder().retryOf(before.id()).build());
+            child.options().toBuilder().retryOf(before.job()).build());
   }
 
   /** Gives an item of a batch the concurrency key of its group, if it has one. */
@@ -539,9 +569,16 @@ public final class ParentStep {
     return entry.job();
   }
 
-  private void link(int place, JobId child) {
+  /**
+   * @param ended the child's position in the order of completion, or 0 if it is unfinished
+   */
+  private void link(int place, JobId child, int ended) {
     Sql link =
-        sql("insert_child").with("parent", spec.id()).with("place", place).with("job", child);
+        sql("insert_child")
+            .with("parent", spec.id())
+            .with("place", place)
+            .with("job", child)
+            .with("ended", ended);
     writes.add(batch -> batch.add(link));
   }
 
@@ -564,35 +601,11 @@ public final class ParentStep {
     if (state.lastPlace() == 0) {
       return;
     }
-    RowMapper<Uncounted> mapper =
-        (it, _) ->
-            new Uncounted(
-                Columns.job(it, "id"),
-                JobStatus.valueOf(it.getString("outcome")),
-                it.getLong("content_size"),
-                it.getInt("place"),
-                it.getString("type"),
-                it.getString("code_version"),
-                it.getInt("out_of_space") == 1,
-                it.getInt("unprotected") == 1);
     Sql uncounted =
         sql("uncounted_children").with("parent", spec.id()).with("limit", MAX_CHILDREN_PER_STEP);
-    List<Uncounted> ended = context.database().call(batch -> batch.query(uncounted, mapper));
-    // The size of a series already includes an adopted child, through the job that has made it.
-    Map<JobId, Job> stored =
-        row.generation() == 0 || ended.isEmpty()
-            ? Map.of()
-            : tables.findAll(ended.stream().map(Uncounted::job).toList());
-    for (Uncounted child : ended) {
-      Job found = stored.get(child.job());
-      boolean isAdopted = found != null && !spec.id().equals(found.spec().parent());
-      Optional.ofNullable(child.codeVersion()).ifPresent(it -> state.ranWith(child.type(), it));
-      int sequence =
-          state.ended(
-              child.job(),
-              child.outcome(),
-              isAdopted ? 0 : child.bytes() + JobTables.ROW_BYTES,
-              child.isBlank());
+    for (ChildRow child :
+        context.database().call(batch -> batch.query(uncounted, ParentStep::childRow))) {
+      int sequence = recordEnd(child, child.bytes() + JobTables.ROW_BYTES);
       writes.add(
           batch -> {
             batch.add(sql("mark_counted").with("id", child.job()));
@@ -618,13 +631,15 @@ public final class ParentStep {
       return;
     }
     int place = state.made() + 1;
-    Job before = earlierChildren(place - 1, place).get(place);
-    JobId step =
-        before != null && before.status() == JobStatus.SUCCEEDED
-            ? adopt(before)
-            : insert(retried(lastStep(), before));
-    link(place, step);
-    state.lastStepMade(step);
+    ChildRow before = earlierChildren(place - 1, place).get(place);
+    if (before != null && before.outcome() == JobStatus.SUCCEEDED) {
+      state.lastStepMade(before.job());
+      adopt(before);
+    } else {
+      JobId step = insert(retried(lastStep(), before));
+      link(place, step, 0);
+      state.lastStepMade(step);
+    }
     commit();
   }
 

@@ -26,6 +26,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -107,8 +108,11 @@ public final class SqlJobTrees implements JobTrees {
                 .with("up_to", sequence + PAGE),
             this::ended);
     List<JobId> failed = page.stream().filter(it -> it.failure() != null).map(Ended::job).toList();
-    Map<JobId, Job> jobs =
-        failed.isEmpty() ? Map.of() : StoreFailures.read(() -> tables.findAll(failed));
+    Map<JobId, Failure> failures = new HashMap<>();
+    for (List<JobId> ids : StoreFailures.read(() -> tables.pagesOf(failed))) {
+      StoreFailures.read(() -> tables.findAll(ids))
+          .forEach((id, job) -> failures.put(id, failureOf(job)));
+    }
     return page.stream()
         .map(
             it ->
@@ -118,7 +122,7 @@ public final class SqlJobTrees implements JobTrees {
                         it.job(),
                         it.place(),
                         it.sequence(),
-                        failureOf(jobs.get(it.job())),
+                        failures.getOrDefault(it.job(), GONE),
                         it.result()))
         .toList();
   }

@@ -35,6 +35,9 @@ public final class LaneScan {
   private static final int LANES_PER_GROUP = 200;
   private static final int MAX_LANES = 2_000;
 
+  /** A scan begins no further group once its submissions have this many characters. */
+  private static final long MAX_TEXT_LENGTH = 2L << 20;
+
   private final JobTables tables;
   private final SqlTreeOrder treeOrder;
   private final LaneCursors cursors;
@@ -66,8 +69,11 @@ public final class LaneScan {
   public List<Count> run(Consumer<JobId> damaged) {
     List<Head> heads = new ArrayList<>();
     Optional<Head> next = after(start);
-    while (next.isPresent() && heads.size() < MAX_LANES) {
+    for (long length = 0;
+        next.isPresent() && heads.size() < MAX_LANES && length < MAX_TEXT_LENGTH; ) {
+      int known = heads.size();
       next = readGroup(next.get(), heads);
+      length += heads.stream().skip(known).mapToLong(head -> head.history().length()).sum();
     }
     start = next.map(head -> head.lane() - 1).orElse(-1L);
     return withoutHeldBack(counts(heads, damaged));

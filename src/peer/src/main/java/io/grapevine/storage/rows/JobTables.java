@@ -27,6 +27,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -50,6 +51,9 @@ public record JobTables(
    * and log.
    */
   public static final int ROW_BYTES = 3 << 10;
+
+  /** The stored size of the histories that are read together. A thousand usual ones fit. */
+  private static final long MAX_PAGE_BYTES = 4L << 20;
 
   public JobTables(PeerId self, Database database, InstantSource clock) {
     this(
@@ -231,13 +235,49 @@ public record JobTables(
 
   /** Returns the first line of each failed job's error message, as seen by this transaction. */
   public Map<JobId, String> errors(WriteBatch batch, Collection<JobId> ids) throws SQLException {
-    Map<JobId, Job> jobs = new HashMap<>();
-    if (!ids.isEmpty()) {
-      var _ = batch.query(sql("find_jobs").with("ids", ids), (row, _) -> addIfReadable(row, jobs));
-    }
     Map<JobId, String> errors = new HashMap<>();
-    jobs.forEach((id, job) -> job.error().ifPresent(error -> errors.put(id, error)));
+    if (ids.isEmpty()) {
+      return errors;
+    }
+    var sizes = batch.query(sql("history_sizes").with("ids", ids), JobTables::historySize);
+    for (List<JobId> page : pages(ids, sizes)) {
+      Map<JobId, Job> jobs = new HashMap<>();
+      var _ = batch.query(sql("find_jobs").with("ids", page), (row, _) -> addIfReadable(row, jobs));
+      jobs.forEach((id, job) -> job.error().ifPresent(error -> errors.put(id, error)));
+    }
     return errors;
+  }
+
+  /**
+   * Splits ids, in their order, into pages whose jobs can be read together. A history with stack
+   * traces can be a hundred times as large as a usual one.
+   */
+  public List<List<JobId>> pagesOf(List<JobId> ids) {
+    Sql sizes = sql("history_sizes").with("ids", ids);
+    return pages(
+        ids, ids.size() < 2 ? List.of() : database.query(sizes, JobTables::historySize).list());
+  }
+
+  private static Map.Entry<JobId, Long> historySize(ResultSet row, int number) throws SQLException {
+    return Map.entry(Columns.job(row, "id"), row.getLong("size"));
+  }
+
+  private static List<List<JobId>> pages(
+      Collection<JobId> ids, List<Map.Entry<JobId, Long>> sizes) {
+    Map<JobId, Long> sizeOf = new HashMap<>();
+    sizes.forEach(it -> sizeOf.put(it.getKey(), it.getValue()));
+    List<List<JobId>> pages = new ArrayList<>();
+    long bytes = 0;
+    for (JobId id : ids) {
+      long size = sizeOf.getOrDefault(id, 0L);
+      if (pages.isEmpty() || bytes + size > MAX_PAGE_BYTES) {
+        pages.add(new ArrayList<>());
+        bytes = 0;
+      }
+      pages.getLast().add(id);
+      bytes += size;
+    }
+    return pages;
   }
 
   private static boolean addIfReadable(ResultSet row, Map<JobId, Job> jobs) throws SQLException {
@@ -249,7 +289,7 @@ public record JobTables(
     }
   }
 
-  /** Reads the given jobs, skipping those that are deleted or corrupt. */
+  /** Reads one {@linkplain #pagesOf page} of jobs, skipping those that are deleted or corrupt. */
   public Map<JobId, Job> findAll(List<JobId> ids) {
     Map<JobId, Job> jobs = new HashMap<>();
     database.query(sql("find_jobs").with("ids", ids), (row, _) -> addIfReadable(row, jobs)).list();

@@ -50,11 +50,11 @@ UPDATE ${schema}.jobs SET owner = :owner, waits_for = NULL WHERE id = :id
 UPDATE ${schema}.jobs SET content_size = content_size + :bytes WHERE id = :id
 
 -- name: insert_child
-INSERT INTO ${schema}.children (parent, place, job)
-SELECT * FROM ${rows parent bytea, place integer, job bytea}
+INSERT INTO ${schema}.children (parent, place, job, ended)
+SELECT * FROM ${rows parent bytea, place integer, job bytea, ended integer}
 
 -- name: adopt_child
-UPDATE ${schema}.jobs SET parent = given.parent, counted = NULL FROM ${rows id bytea, parent bytea} WHERE jobs.id ${equals given.id}
+UPDATE ${schema}.jobs SET parent = given.parent, counted = 1 FROM ${rows id bytea, parent bytea} WHERE jobs.id ${equals given.id}
 
 -- name: with_same_list
 SELECT job FROM ${schema}.fan_outs WHERE origin = :origin AND generation < :generation
@@ -67,6 +67,11 @@ ${with_same_list} AND (SELECT result_type FROM ${schema}.jobs WHERE id = job) IS
 
 -- name: children_between
 SELECT job FROM ${schema}.children WHERE parent = :parent AND place > :after AND place <= :up_to ORDER BY place
+
+-- name: states_between
+SELECT job AS id, place, outcome, content_size, type, code_version, out_of_space, unprotected
+FROM ${schema}.children LEFT JOIN ${schema}.jobs ON id ${equals children.job}
+WHERE children.parent = :parent AND place > :after AND place <= :up_to ORDER BY place
 
 -- name: uncounted_children
 WITH next AS MATERIALIZED (

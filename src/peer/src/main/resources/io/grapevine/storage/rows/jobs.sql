@@ -249,6 +249,10 @@ ${histories} WHERE id = :id
 -- name: find_jobs
 ${histories} WHERE id ${anyOf :ids}
 
+-- name: history_sizes
+SELECT id, octet_length(history) + coalesce((SELECT octet_length(submission) FROM ${schema}.submissions WHERE job = id), 0) AS size
+FROM ${schema}.jobs WHERE id ${anyOf :ids}
+
 -- name: cancellations_of_owner
 SELECT id, cancellation FROM ${schema}.jobs WHERE cancellation IS NOT NULL AND outcome IS NULL AND coalesce(owner, '') = :owner
 

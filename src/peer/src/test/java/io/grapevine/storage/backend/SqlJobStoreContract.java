@@ -16,6 +16,7 @@ import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.schedule.Cron;
 import io.grapevine.coordination.schedule.Schedule;
 import io.grapevine.coordination.schedule.ScheduleStore;
+import io.grapevine.coordination.store.JobPage;
 import io.grapevine.coordination.store.JobQuery;
 import io.grapevine.coordination.store.JobQuery.Scope;
 import io.grapevine.coordination.store.JobStore;
@@ -42,10 +43,12 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowingConsumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -72,6 +75,25 @@ abstract class SqlJobStoreContract extends JobStoreContract {
   @AfterEach
   void closeDatabase() {
     database.ifPresent(Database::close);
+  }
+
+  @Test
+  void pageOfLargeJobsEndsEarlyAndItsCursorReachesTheRest() {
+    SqlJobStore store = reopened();
+    Map<String, String> labels = new HashMap<>();
+    IntStream.range(0, 32).forEach(n -> labels.put("label" + n, "字".repeat(255)));
+    List<JobEvent.Submitted> jobs =
+        IntStream.rangeClosed(1, 250).mapToObj(n -> submitted(n, labels)).toList();
+    store.enqueueAll(jobs, List.of()).join();
+
+    JobPage first = store.list(JobQuery.builder(1_000).build());
+    JobPage second = store.list(JobQuery.builder(1_000).before(first.next()).build());
+
+    assertThat(first.jobs()).hasSizeBetween(100, 200);
+    assertThat(second.jobs())
+        .hasSize(250 - first.jobs().size())
+        .doesNotContainAnyElementsOf(first.jobs());
+    assertThat(second.next()).isNull();
   }
 
   @Test

@@ -143,12 +143,13 @@ final class JobController {
   @Requires(AccessLevel.READ)
   Finished findFinished(@RequestBody Ids body, Caller caller) {
     Set<JobId> unfinished = store.unfinishedAmong(body.ids());
-    List<JobId> others =
+    List<JobId> candidates =
         body.ids().stream()
             .filter(it -> !unfinished.contains(it))
             .distinct()
             .limit(MAX_FINISHED)
             .toList();
+    List<JobId> others = store.pagesOf(candidates).stream().findFirst().orElse(List.of());
     Map<JobId, Job> found =
         store.findAll(others).stream().collect(Collectors.toMap(Job::id, it -> it));
     Finished answer = new Finished(new ArrayList<>(), new ArrayList<>());
