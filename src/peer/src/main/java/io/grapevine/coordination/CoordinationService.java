@@ -14,6 +14,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
@@ -102,7 +103,17 @@ public interface CoordinationService {
    * @return the job's state when the wait ends, or empty if there is no such job
    * @throws InterruptedException if the caller is interrupted
    */
-  Optional<Job> await(JobId id, Duration limit) throws InterruptedException;
+  default Optional<Job> await(JobId id, Duration limit) throws InterruptedException {
+    return await(id, limit, () -> false);
+  }
+
+  /**
+   * Like {@link #await(JobId, Duration)}, but ends early if the caller has lost interest.
+   *
+   * @param isAbandoned polled on the calling thread, twice a second
+   */
+  Optional<Job> await(JobId id, Duration limit, BooleanSupplier isAbandoned)
+      throws InterruptedException;
 
   /**
    * Per-minute statistics for the last hour, oldest first. Minutes in which this process was not

@@ -48,6 +48,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -350,7 +351,8 @@ public final class FakeCoordinationService
   }
 
   @Override
-  public synchronized Optional<Job> await(JobId id, Duration limit) throws InterruptedException {
+  public synchronized Optional<Job> await(JobId id, Duration limit, BooleanSupplier isAbandoned)
+      throws InterruptedException {
     lastWait = limit;
     Job job = jobs.get(id);
     if (job != null && cancelled.remove(id)) {

@@ -32,8 +32,8 @@ public final class ApiClient {
   }
 
   /**
-   * The name under which the client's event streams are counted. It combines the key name and the
-   * IP address, since machines may share a key and clients may share an address.
+   * The name under which the client's waits and streams are counted. It combines the key name and
+   * the IP address, since machines may share a key and clients may share an address.
    */
   public String subscriber() {
     return request.getRemoteUser() + "@" + request.getRemoteAddr();

@@ -81,13 +81,19 @@ public final class ClientMemory {
 
     /**
      * Grows the reservation to the given number of bytes. This never blocks, because partly read
-     * bodies that wait for each other's memory could deadlock.
+     * bodies that wait for each other's memory could deadlock. A body that cannot grow is closed at
+     * once, so of several that compete, the last one gets the memory.
      *
      * @throws NoMemoryException if the client has used up its share, or the budget is exhausted
      */
     public Body growTo(long bytes) {
-      if (!tryGrowTo(bytes)) {
-        throw NoMemoryException.busy();
+      if (bytes > UNCOUNTED) {
+        synchronized (ClientMemory.this) {
+          if (!tryGrowTo(bytes)) {
+            close();
+            throw NoMemoryException.busy();
+          }
+        }
       }
       return this;
     }

@@ -1,6 +1,7 @@
 package io.grapevine.rest;
 
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.limits.HeapBudget.NoMemoryException;
@@ -33,6 +34,16 @@ class ClientMemoryTest {
     assertThatExceptionOfType(NoMemoryException.class)
         .isThrownBy(() -> memory.open("bob").growTo(MB));
     memory.open("mallory").growTo(4_000).close();
+  }
+
+  @Test
+  void bodyThatIsRefusedLeavesItsMemoryToTheOtherAtOnce() {
+    ClientMemory.Body first = memory.open("ann").growTo(3 * MB);
+    ClientMemory.Body second = memory.open("ann").growTo(3 * MB);
+
+    assertThatExceptionOfType(NoMemoryException.class).isThrownBy(() -> first.growTo(4 * MB));
+
+    assertThatNoException().isThrownBy(() -> second.growTo(14 * MB));
   }
 
   @Test

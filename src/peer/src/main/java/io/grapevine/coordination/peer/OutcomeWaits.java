@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Gatherers;
 
 /** Lets clients wait until a job's outcome is durable, including after a cancellation. */
@@ -82,7 +83,7 @@ final class OutcomeWaits implements AutoCloseable {
   private void cancelElsewhere(CancelRequested request) {
     store.requestCancellations(List.of(request));
     try {
-      var _ = await(request.job(), OTHER_REQUESTER_LIMIT);
+      var _ = await(request.job(), OTHER_REQUESTER_LIMIT, () -> false);
     } catch (InterruptedException stopping) {
       Thread.currentThread().interrupt();
     }
@@ -103,7 +104,9 @@ final class OutcomeWaits implements AutoCloseable {
           left > 0;
           left--) {
         notifyScheduler(request);
-        if (await(request.job(), RECHECK_INTERVAL).filter(job -> !isOver(job)).isEmpty()) {
+        if (await(request.job(), RECHECK_INTERVAL, () -> false)
+            .filter(job -> !isOver(job))
+            .isEmpty()) {
           return true;
         }
         if (!store.isClaimed(request.job())) {
@@ -135,19 +138,24 @@ final class OutcomeWaits implements AutoCloseable {
   }
 
   /** See {@link CoordinationService#await}. */
-  Optional<Job> await(JobId id, Duration limit) throws InterruptedException {
+  Optional<Job> await(JobId id, Duration limit, BooleanSupplier isAbandoned)
+      throws InterruptedException {
     long deadline = System.nanoTime() + limit.toNanos();
+    BooleanSupplier mayContinue =
+        () -> System.nanoTime() - deadline < 0 && !shutdown.isOver() && !isAbandoned.getAsBoolean();
     while (true) {
       CountDownLatch ended = new CountDownLatch(1);
       // Subscribe before reading the job, so that an outcome stored between the two steps is not
       // missed.
       try (Watch _ = watchEnd(id, ended::countDown)) {
         Optional<Job> job = store.find(id);
-        Duration left = Duration.ofNanos(deadline - System.nanoTime());
-        if (job.isEmpty() || isOver(job.get()) || !left.isPositive() || shutdown.isOver()) {
+        if (job.isEmpty() || isOver(job.get()) || !mayContinue.getAsBoolean()) {
           return job;
         }
-        shutdown.awaitUnlessOver(ended, left);
+        do {
+          long left = Math.min(deadline - System.nanoTime(), RECHECK_INTERVAL.toNanos());
+          shutdown.awaitUnlessOver(ended, Duration.ofNanos(left));
+        } while (ended.getCount() > 0 && mayContinue.getAsBoolean());
       }
     }
   }

@@ -77,7 +77,7 @@ final class BatchResultsController {
       // the client has disconnected.
       if (follow && !method.equals(HttpMethod.HEAD)) {
         ResponseHeaders.disableBuffering(response);
-        follow(parent, sent, failed, response.getOutputStream());
+        follow(parent, sent, failed, connection, response.getOutputStream());
       } else {
         var _ = writeAfter(id, sent, failed, response.getOutputStream());
       }
@@ -95,7 +95,8 @@ final class BatchResultsController {
    * Polls the store for new results, backing off exponentially while there are none. Sends empty
    * lines as keep-alives.
    */
-  private void follow(Job parent, int after, boolean onlyFailures, OutputStream out)
+  private void follow(
+      Job parent, int after, boolean onlyFailures, ClientConnection connection, OutputStream out)
       throws IOException, InterruptedException {
     Duration interval = FIRST_INTERVAL;
     long beatAt = System.nanoTime() + streams.heartbeat.toNanos();
@@ -104,6 +105,10 @@ final class BatchResultsController {
       int before = sent;
       sent = writeAfter(parent.id(), sent, onlyFailures, out);
       if (job.status().isFinal()) {
+        return;
+      }
+      if (connection.isClosed()) {
+        connection.abort();
         return;
       }
       if (!streams.isRunning()) {

@@ -7,15 +7,15 @@ import io.grapevine.coordination.CoordinationService.Watch;
 import io.grapevine.coordination.directory.PeerNames;
 import io.grapevine.coordination.store.JobQuery;
 import io.grapevine.coordination.store.JobReader;
-import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.data.LineSeparators;
 import io.grapevine.rest.ApiClient;
+import io.grapevine.rest.HeldConnections;
 import io.grapevine.rest.RestProperties;
 import io.grapevine.rest.model.JobEventView;
 import io.grapevine.rest.model.JobTimeline;
-import io.grapevine.rest.model.JobView;
+import io.grapevine.rest.problem.Links;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import jakarta.servlet.http.HttpServletResponse;
@@ -55,7 +55,8 @@ final class EventStreams implements SmartLifecycle {
   private final CoordinationService service;
   private final JobReader store;
   private final PeerNames names;
-  private final JobViews views;
+  private final ChangeRenderer renderer;
+  private final HeldConnections connections;
   private final JobChanges changes;
   private final JsonMapper json;
   private final Semaphore permits;
@@ -77,11 +78,13 @@ final class EventStreams implements SmartLifecycle {
       JobViews views,
       JobChanges changes,
       JsonMapper json,
+      HeldConnections connections,
       RestProperties properties) {
     this.service = service;
     this.store = store;
     this.names = names;
-    this.views = views;
+    this.renderer = new ChangeRenderer(store, views, json);
+    this.connections = connections;
     this.changes = changes;
     this.json = json;
     this.permits = new Semaphore(properties.maxEventStreams());
@@ -143,8 +146,8 @@ final class EventStreams implements SmartLifecycle {
   }
 
   /**
-   * Counts a stream against the per-peer and per-client limits, until the returned handle is
-   * closed.
+   * Counts a stream against the per-peer and per-client limits, and among the {@link
+   * HeldConnections}, until the returned handle is closed.
    *
    * @throws ProblemException if too many streams are open
    */
@@ -162,7 +165,15 @@ final class EventStreams implements SmartLifecycle {
       permit.close();
       throw tooMany("This client");
     }
-    return permit;
+    Watch held = connections.tryHold(client).orElse(null);
+    if (held == null) {
+      permit.close();
+      throw tooMany("This client");
+    }
+    return () -> {
+      held.close();
+      permit.close();
+    };
   }
 
   private static ProblemException tooMany(String holder) {
@@ -252,6 +263,7 @@ final class EventStreams implements SmartLifecycle {
   /** The stream of all job changes. A client that has missed changes is told to reload its list. */
   private final class Changes extends Stream {
     private final JobQuery wanted;
+    private final String prefix = Links.to("");
 
     /**
      * The number of the last change sent to the client; negative if the client has received none
@@ -273,10 +285,9 @@ final class EventStreams implements SmartLifecycle {
       } else if (!changed.isEmpty()) {
         for (Map.Entry<JobId, Long> change : changed.entrySet()) {
           sent = change.getValue();
-          Optional<Job> job = store.find(change.getKey()).filter(wanted::matches);
+          Optional<String> job = renderer.render(sent, change.getKey(), wanted, prefix);
           if (job.isPresent()) {
-            JobView view = views.summary(job.get());
-            write(out, changes.eventId(sent), "job", json.writeValueAsString(view));
+            write(out, changes.eventId(sent), "job", job.get());
           }
         }
         out.flush();

@@ -15,7 +15,8 @@ import org.springframework.stereotype.Component;
 
 /**
  * An ordered log of the latest job changes in this peer's store, including those made by other
- * requesters. It holds only job ids; a stream reads each job when it sends it. Thread-safe.
+ * requesters. It holds only job ids; {@link ChangeRenderer} reads a job when a stream sends it.
+ * Thread-safe.
  */
 @Component
 final class JobChanges {

@@ -1,7 +1,6 @@
 package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.Caller;
-import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.directory.PeerNames;
 import io.grapevine.coordination.store.JobReader;
 import io.grapevine.job.Job;
@@ -16,7 +15,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Semaphore;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.springframework.stereotype.Component;
@@ -40,27 +38,16 @@ import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
 @Component
 final class JobGate implements HandlerInterceptor, WebMvcConfigurer {
 
-  /**
-   * The maximum number of concurrent long polls, since each holds a connection. Further reads are
-   * answered without waiting.
-   */
-  private static final int MAX_WAITS = 2_000;
-
-  private final Semaphore waits = new Semaphore(MAX_WAITS);
   private final Duration maxWait;
-  private final CoordinationService service;
+  private final Waits waits;
   private final JobReader store;
   private final PeerNames names;
   private final JobViews views;
 
   JobGate(
-      CoordinationService service,
-      JobReader store,
-      PeerNames names,
-      JobViews views,
-      RestProperties properties) {
+      Waits waits, JobReader store, PeerNames names, JobViews views, RestProperties properties) {
     this.maxWait = properties.maxWait();
-    this.service = service;
+    this.waits = waits;
     this.store = store;
     this.names = names;
     this.views = views;
@@ -95,7 +82,7 @@ final class JobGate implements HandlerInterceptor, WebMvcConfigurer {
     Job job = store.find(id).orElse(null);
     if (job != null && Parameters.caller(request).mayUse(job.spec())) {
 
-      awaitIfPreferred(id, request, response);
+      awaitIfPreferred(job, request, response);
       return true;
     }
     if (hasFallback && views.broadcastOutcome(id).isPresent()) {
@@ -135,20 +122,10 @@ final class JobGate implements HandlerInterceptor, WebMvcConfigurer {
                     && it.hasParameterAnnotation(PathVariable.class));
   }
 
-  private void awaitIfPreferred(
-      JobId id, HttpServletRequest request, HttpServletResponse response) {
-    Duration wait = WaitPreference.ofRead(request, maxWait).orElse(null);
-    if (wait == null || !waits.tryAcquire()) {
-      return;
-    }
-    try {
-      response.setHeader("Preference-Applied", WaitPreference.format(wait));
-      var _ = service.await(id, wait);
-    } catch (InterruptedException stopping) {
-      Thread.currentThread().interrupt();
-    } finally {
-      waits.release();
-    }
+  private void awaitIfPreferred(Job job, HttpServletRequest request, HttpServletResponse response) {
+    WaitPreference.ofRead(request, maxWait)
+        .filter(limit -> waits.await(job, limit).isPresent())
+        .ifPresent(limit -> response.setHeader("Preference-Applied", WaitPreference.format(limit)));
   }
 
   private static boolean takesOptions(HandlerMethod method) {

@@ -5,6 +5,7 @@ import io.grapevine.job.TraceParent;
 import io.grapevine.observability.TraceRelay;
 import io.grapevine.rest.ClientConnection;
 import io.grapevine.rest.ClientMemory;
+import io.grapevine.rest.HeldConnections;
 import io.grapevine.rest.RestProperties;
 import io.grapevine.rest.problem.ProblemErrorReportValve;
 import jakarta.servlet.Filter;
@@ -128,6 +129,13 @@ class ServerConfiguration {
     Map<String, String> others = new HashMap<>(type.getParameters());
     others.keySet().removeIf("charset"::equalsIgnoreCase);
     return new MediaType(type, others);
+  }
+
+  /** Kept-alive connections get the other half: see {@link HttpProtocol}. */
+  @Bean
+  HeldConnections heldConnections(Environment settings) {
+    int limit = ConnectionLimit.of(settings, Runtime.getRuntime().maxMemory());
+    return new HeldConnections(limit < 0 ? Integer.MAX_VALUE : limit / 2);
   }
 
   @Bean
