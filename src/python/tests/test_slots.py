@@ -106,7 +106,7 @@ def test_exit_of_a_background_coroutine_is_no_success(start: Start) -> None:
 def test_worker_refuses_two_functions_of_one_name(start: Start, source: str) -> None:
     supervisor = start(SCRIPT + source)
     supervisor.expect("Two functions share the task name scale")
-    assert supervisor.await_end() == 1
+    assert supervisor.await_end() == 3
 
 
 def test_module_can_be_imported_under_two_names(start: Start) -> None:

@@ -471,7 +471,7 @@ def test_supervisor_offers_nothing_during_the_import_and_can_end_then(start: Sta
 )
 def test_failed_import_ends_the_supervisor(start: Start, source: str, error: str) -> None:
     supervisor = start(source)
-    assert supervisor.await_end() == 1
+    assert supervisor.await_end() == (1 if "missing_library" in source else 3)
     supervisor.expect(error)
 
 
@@ -567,9 +567,16 @@ def test_module_has_its_dotted_name_and_only_selects_its_task(
     supervisor.expect("add-up job-1 attempt 2 succeeded after")
 
 
+@pytest.mark.skipif(sys.prefix == sys.base_prefix, reason="needs a virtual environment")
+def test_task_finds_the_programs_of_its_virtual_environment(start: Start) -> None:
+    supervisor = start(SCRIPT, PATH=os.defpath).connect()
+    body = "return subprocess.check_output(['python3', '-c', 'import sys; print(sys.prefix)'], text=True)"
+    assert run(supervisor, body).result.strip() == sys.prefix
+
+
 def test_only_refuses_an_unknown_task(start: Start) -> None:
     supervisor = start(SCRIPT, "--only=scrip")
-    assert supervisor.await_end() == 1
+    assert supervisor.await_end() == 3
     supervisor.expect("There is no task scrip. The tasks are script.")
 
 

@@ -122,6 +122,13 @@ def test_error_of_a_node_script_is_its_message(tmp_path: Path) -> None:
         worker.expect(f"render {job.id} attempt 1 failed")
 
 
+def test_fault_in_a_module_is_not_blamed_on_the_interpreter(tmp_path: Path) -> None:
+    (tmp_path / "tasks.py").write_text("raise ValueError")
+    with grapevine(tmp_path, "work", "tasks.py") as command:
+        assert command.await_end() == 1
+        assert "interpreter" not in command.expect("The tasks did not start")
+
+
 def test_failed_import_ends_the_command_with_its_traceback(tmp_path: Path) -> None:
     (tmp_path / "tasks.py").write_text("import missing_library")
     with grapevine(tmp_path, "work", "tasks.py") as command:

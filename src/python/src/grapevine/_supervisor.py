@@ -39,6 +39,7 @@ from grapevine._pool import (
 )
 
 POLL_SECONDS = 0.5
+EXIT_OF_BROKEN_TASKS = 3  # Tells the worker that another interpreter would not help.
 HEAD_SECONDS = 30
 MAX_TRACE_LENGTH = 50_000
 WORKSPACE = re.compile(r"/tmp/grapevine-job-\d+/")  # Appears in the path of every attempt's folder.
@@ -265,6 +266,13 @@ async def supervise(endpoints: Endpoints) -> None:
     await endpoints.pools.stop()
 
 
+def activate_environment() -> None:
+    """Lets tasks find the programs of this interpreter's virtual environment, as `activate` would."""
+    if sys.prefix != sys.base_prefix:
+        os.environ["VIRTUAL_ENV"] = sys.prefix
+        os.environ["PATH"] = os.pathsep.join([os.path.dirname(sys.executable), *os.get_exec_path()])
+
+
 def main() -> None:
     parser = argparse.ArgumentParser()
     parser.add_argument("modules", nargs="+")
@@ -274,13 +282,14 @@ def main() -> None:
     parser.add_argument("--reload", action="store_true")
     given = parser.parse_args()
     os.setsid()  # Only the peer should receive terminal signals, so that running jobs can finish.
+    activate_environment()
     pools = Pools(Program(given.modules, given.only, {}), given.concurrency, given.max_jobs)
     endpoints = Endpoints(pools, given.reload)
     try:
         asyncio.run(supervise(endpoints))
     except ImportFailed as failure:
         report(str(failure))
-        sys.exit(1)
+        sys.exit(1 if "ModuleNotFoundError" in str(failure) else EXIT_OF_BROKEN_TASKS)
 
 
 if __name__ == "__main__":

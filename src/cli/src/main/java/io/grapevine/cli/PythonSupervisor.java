@@ -47,6 +47,9 @@ final class PythonSupervisor {
   /** Python kills its slots five seconds after it has stopped them, so it needs less than this. */
   private static final Duration EXIT_LIMIT = Duration.ofSeconds(10);
 
+  /** Python's exit code if the modules have a fault other than a missing dependency. */
+  private static final int EXIT_OF_BROKEN_TASKS = 3;
+
   private static final Duration NOTE_LIMIT = Duration.ofSeconds(1);
 
   /**
@@ -161,6 +164,9 @@ final class PythonSupervisor {
     HangupSignal.handle(() -> send(process, ""));
     String line = process.inputReader(UTF_8).readLine();
     if (line == null) {
+      if (process.onExit().join().exitValue() == EXIT_OF_BROKEN_TASKS) {
+        throw new IOException("The tasks did not start. The error above says why.");
+      }
       throw new IOException(
           "The tasks did not start with %s. That interpreter needs the package grapevine-client and all of the tasks' dependencies. Set GRAPEVINE_PYTHON to use another interpreter."
               .formatted(python));
