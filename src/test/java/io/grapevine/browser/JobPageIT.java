@@ -358,6 +358,9 @@ class JobPageIT extends PageFixture {
     openResult("text/csv", "a,b\r\n\"x,\n\"\"y\"\"\",\r\n1,2\r\n");
     assertThat(texts(".result :is(th, td)")).isEqualTo("a|b|x,\n\"y\"||1|2");
 
+    openResult("text/csv", "name;price, net\r\nZoe;1,5\r\n");
+    assertThat(texts(".result :is(th, td)")).isEqualTo("name|price, net|Zoe|1,5");
+
     openResult(Content.JSON, "[{\"a\":12345678901234567890},{\"b\":[1]}]");
     assertThat(texts(".result :is(th, td)")).isEqualTo("a|b|12345678901234567890|||[1]");
 

@@ -5,7 +5,7 @@ import { h } from './dom.js';
 import { essence, fileList, fileView } from './files.js';
 import { indentedJson } from './format.js';
 import { markdown } from './markdown.js';
-import { csvRows, recordRows, table } from './table.js';
+import { csvRows, csvSeparator, recordRows, table } from './table.js';
 import { placeOf } from './uploads.js';
 
 /** Maximum number of bytes fetched, and maximum number of characters rendered. */
@@ -14,8 +14,8 @@ const MAX_SHOWN = 50000;
 
 const STREAMS = ['text/event-stream', 'application/x-ndjson', 'application/jsonl'];
 const SEPARATORS = new Map([
-  ['text/csv', ','],
-  ['text/tab-separated-values', '\t'],
+  ['text/csv', csvSeparator],
+  ['text/tab-separated-values', () => '\t'],
 ]);
 const SUFFIXES = new Map(
   Object.entries({
@@ -106,7 +106,7 @@ function viewsOf(text, mediaType) {
   const type = essence(mediaType);
   const value = isJson(type) ? parsed(text) : undefined;
   const pieces = STREAMS.includes(type) ? piecesOf(text) : null;
-  const rows = SEPARATORS.has(type) ? csvRows(text, SEPARATORS.get(type)) : recordRows(pieces ?? value);
+  const rows = SEPARATORS.has(type) ? csvRows(text, SEPARATORS.get(type)(text)) : recordRows(pieces ?? value);
   return {
     ...(type === 'text/markdown' && text && { Text: () => beginning(text, markdown) }),
     ...(rows && { Table: () => table(rows) }),

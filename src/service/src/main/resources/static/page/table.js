@@ -32,6 +32,12 @@ export function table([head = [], ...rows], draw = text => text) {
   );
 }
 
+/** Returns the separator of a CSV text: a tab if its header has one outside quotes, or else a semicolon, or else a comma. */
+export function csvSeparator(text) {
+  const [header] = text.match(/(?:"[^"]*"|[^"\r\n])+/) ?? [''];
+  return ['\t', ';'].find(separator => header.replace(/"[^"]*"/g, '').includes(separator)) ?? ',';
+}
+
 /** Parses CSV (RFC 4180). Returns at most one row more than a table shows, so that truncation can be detected. */
 export function csvRows(text, separator) {
   const cell = new RegExp(`(?:"([^"]*(?:""[^"]*)*)"|([^${separator}\r\n]*))(${separator}|\r\n?|\n|$)`, 'gy');
