@@ -1291,10 +1291,14 @@ paths:
       tags: [batches]
       summary: Submit up to 100 000 items of one type as one request
       description: >-
-        The body is either one item per line, or one JSON document with the fields type and items. Each item is
+        The body is JSON Lines, a JSON array, a JSON object with the fields type and items, a table or a list. Each item is
         a JSON value of at most 1 MiB that matches the work type's schema. If an item is invalid, nothing is submitted.
         Each item becomes a child of the batch, which is itself a job: read, list, cancel, retry and delete it under
         /api/v1/jobs.
+
+
+        With text/csv, each row is an object keyed by the header. With text/plain, each line is a string, or fills the
+        only required field of an object. The peer that has the handler converts this text by its schema.
 
 
         With application/vnd.grapevine.children, the items may be files of any size. Each item is either a line such as
@@ -1340,6 +1344,18 @@ paths:
           application/x-ndjson:
             schema: {type: string}
             examples: {echo: {value: "{\"n\":1}\n{\"n\":2}\n"}}
+          application/jsonl:
+            schema: {type: string}
+            examples: {echo: {value: "{\"n\":1}\n{\"n\":2}\n"}}
+          text/csv:
+            schema: {type: string}
+            examples: {echo: {value: "name,account\nAda,007\nBob,042\n"}}
+          text/tab-separated-values:
+            schema: {type: string}
+            examples: {echo: {value: "name\taccount\nAda\t007\n"}}
+          text/plain:
+            schema: {type: string}
+            examples: {echo: {value: "first\nsecond\n"}}
           application/vnd.grapevine.children:
             schema: {type: string}
             examples: {echo: {value: "{\"payload\":1}\n{\"payload\":2}\n"}}
@@ -3354,7 +3370,7 @@ components:
             Timeout for the entire job, measured from when it first becomes due. Default and maximum: a
             year. A restarted peer waits a minute for the result of a running job, even beyond this timeout.
           examples: [30s, PT30S]
-          pattern: ^(?=.*[1-9])(P([0-9]{1,9}D)?(T(?=[0-9])([0-9]{1,9}H)?([0-9]{1,9}M)?([0-9]{1,9}([.][0-9]{1,9})?S)?)?|[0-9]{1,9}(ms|s|m|h|d))$
+          pattern: ^(?=.*[1-9])(P([0-9]{1,9}D)?(T(?=[0-9])([0-9]{1,9}H)?([0-9]{1,9}M)?([0-9]{1,9}([.][0-9]{1,9})?S)?)?|([0-9]{1,9} ?(ms|sec|[sS]|min|m|[hH]|[dD]) ?){1,5})$
         labels:
           type: [object, "null"]
           propertyNames: {pattern: '^[^=\x00-\x20][^=\x00]{0,62}$'}
@@ -3400,7 +3416,7 @@ components:
             Timeout for each attempt, after which another worker gets the job. Unless the work type or its queue sets
             another default, it is ten minutes for a job without a timeout, and otherwise the job's remaining time.
           examples: [10s, PT10S]
-          pattern: ^(?=.*[1-9])(P([0-9]{1,9}D)?(T(?=[0-9])([0-9]{1,9}H)?([0-9]{1,9}M)?([0-9]{1,9}([.][0-9]{1,9})?S)?)?|[0-9]{1,9}(ms|s|m|h|d))$
+          pattern: ^(?=.*[1-9])(P([0-9]{1,9}D)?(T(?=[0-9])([0-9]{1,9}H)?([0-9]{1,9}M)?([0-9]{1,9}([.][0-9]{1,9})?S)?)?|([0-9]{1,9} ?(ms|sec|[sS]|min|m|[hH]|[dD]) ?){1,5})$
         workers:
           type: [array, "null"]
           description: "Peer ids of the only workers that may run the job. Default: any worker."
@@ -3487,7 +3503,7 @@ components:
     Delay:
       type: string
       description: A duration that may be zero, such as 0s, 30s, 5m, 2h, 3d or PT30S.
-      pattern: ^(?=.*[0-9])(P([0-9]{1,9}D)?(T(?=[0-9])([0-9]{1,9}H)?([0-9]{1,9}M)?([0-9]{1,9}([.][0-9]{1,9})?S)?)?|[0-9]{1,9}(ms|s|m|h|d))$
+      pattern: ^(?=.*[0-9])(P([0-9]{1,9}D)?(T(?=[0-9])([0-9]{1,9}H)?([0-9]{1,9}M)?([0-9]{1,9}([.][0-9]{1,9})?S)?)?|([0-9]{1,9} ?(ms|sec|[sS]|min|m|[hH]|[dD]) ?){1,5})$
 
     JobChanges:
       type: object
@@ -3616,7 +3632,7 @@ components:
             An interval from one second to ten years, in place of cron and zone. The first tick is one interval after the
             schedule is created. Storing it again with the same interval does not move the ticks.
           examples: [45m, PT45M]
-          pattern: ^(?=.*[1-9])(P([0-9]{1,9}D)?(T(?=[0-9])([0-9]{1,9}H)?([0-9]{1,9}M)?([0-9]{1,9}([.][0-9]{1,9})?S)?)?|[0-9]{1,9}(ms|s|m|h|d))$
+          pattern: ^(?=.*[1-9])(P([0-9]{1,9}D)?(T(?=[0-9])([0-9]{1,9}H)?([0-9]{1,9}M)?([0-9]{1,9}([.][0-9]{1,9})?S)?)?|([0-9]{1,9} ?(ms|sec|[sS]|min|m|[hH]|[dD]) ?){1,5})$
         job:
           $ref: "#/components/schemas/JobSubmission"
           description: >-
@@ -4237,7 +4253,7 @@ components:
     TimeLimit:
       type: string
       description: A positive duration, such as 500ms, 30s, 5m, 2h, 3d or PT30S.
-      pattern: ^(?=.*[1-9])(P([0-9]{1,9}D)?(T(?=[0-9])([0-9]{1,9}H)?([0-9]{1,9}M)?([0-9]{1,9}([.][0-9]{1,9})?S)?)?|[0-9]{1,9}(ms|s|m|h|d))$
+      pattern: ^(?=.*[1-9])(P([0-9]{1,9}D)?(T(?=[0-9])([0-9]{1,9}H)?([0-9]{1,9}M)?([0-9]{1,9}([.][0-9]{1,9})?S)?)?|([0-9]{1,9} ?(ms|sec|[sS]|min|m|[hH]|[dD]) ?){1,5})$
 
     WorkTotal:
       type: object

@@ -76,9 +76,8 @@ class Signature:
         """Returns the JSON Schema of the payload."""
         if self._is_single:
             only = self._decoders[self._first]
-            return (
-                {"contentMediaType": BINARY} if only.is_file else only.schema | self._default_of(self._first)
-            )
+            file = {"contentMediaType": BINARY, "format": "binary"}
+            return file if only.is_file else only.schema | self._default_of(self._first)
         schemas, definitions = TypeAdapter.json_schemas(
             [(name, "validation", it.adapter) for name, it in self._decoders.items() if it.schema],
             schema_generator=PayloadSchema,

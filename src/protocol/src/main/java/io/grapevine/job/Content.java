@@ -32,6 +32,12 @@ public record Content(String mediaType, Bytes bytes, Digest digest, FileList fil
   public static final String FIELDS = "application/vnd.grapevine.fields+json";
 
   /**
+   * Media type of a table's row or a list's line, encoded as a JSON object of strings or as one
+   * string. The peer that has the handler converts the text to the types of its schema.
+   */
+  public static final String TEXT = "application/vnd.grapevine.text+json";
+
+  /**
    * Media type suffix that marks a payload as the result of another job. Because the marker is part
    * of the media type, it survives a retry.
    */

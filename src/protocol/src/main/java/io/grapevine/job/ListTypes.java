@@ -11,6 +11,15 @@ public final class ListTypes {
   /** The items of a batch, one JSON payload per line. */
   public static final String ITEMS = "application/x-ndjson";
 
+  /** Like {@link #ITEMS}, but each item has the media type {@link Content#TEXT}. */
+  public static final String TEXT_ITEMS = ITEMS + ";items=text";
+
+  /**
+   * A suffix of {@link #TEXT_ITEMS} and of its items' media type, for a table with semicolons. Such
+   * a table may use points to group digits.
+   */
+  public static final String SEMICOLONS = ";separator=semicolon";
+
   /**
    * A form of batch that earlier builds stored, whose first line holds members that all items
    * share. Such a batch can still be read, but it can neither run nor be retried.
@@ -27,9 +36,19 @@ public final class ListTypes {
     return mediaType.equals(CHILDREN) || mediaType.startsWith(CHILDREN + ";");
   }
 
+  /** Returns the media type of the items in a list that has one on each line. */
+  public static String ofItems(String mediaType) {
+    return mediaType.startsWith(TEXT_ITEMS)
+        ? mediaType.replace(TEXT_ITEMS, Content.TEXT)
+        : Content.JSON;
+  }
+
   /** Whether a payload with this media type makes its job a batch. */
   public static boolean isBatch(String mediaType) {
-    return mediaType.equals(ITEMS) || mediaType.equals(COMMON_ITEMS) || isChildren(mediaType);
+    return mediaType.equals(ITEMS)
+        || mediaType.startsWith(TEXT_ITEMS)
+        || mediaType.equals(COMMON_ITEMS)
+        || isChildren(mediaType);
   }
 
   /**

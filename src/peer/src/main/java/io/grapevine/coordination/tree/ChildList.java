@@ -57,7 +57,8 @@ import tools.jackson.databind.json.JsonMapper;
  * <p>The files of all children are attached to the list, without duplicates. An entry refers to
  * them by index, as in <code>{"payload":{"video":null},"files":{"/video":0}}</code>.
  *
- * <p>In the format {@link ListTypes#ITEMS}, each line is the payload of an item.
+ * <p>In the formats {@link ListTypes#ITEMS} and {@link ListTypes#TEXT_ITEMS}, each line is the
+ * payload of an item.
  */
 public final class ChildList {
   /** Maximum size of a batch item, in bytes. */
@@ -157,7 +158,8 @@ public final class ChildList {
       return null;
     }
     if (!ListTypes.isChildren(list.mediaType())) {
-      return new Child(defaultType, Content.of(Content.JSON, line), JobOptions.DEFAULTS);
+      String mediaType = ListTypes.ofItems(list.mediaType());
+      return new Child(defaultType, Content.of(mediaType, line), JobOptions.DEFAULTS);
     }
     try {
       Line entry = JSON.readValue(line, Line.class);

@@ -11,6 +11,7 @@ import io.grapevine.job.WorkType;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.work.DeclaredOptions;
 import io.grapevine.work.PayloadInspector;
+import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.WorkHandler;
 import java.util.Collection;
 import java.util.Collections;
@@ -75,10 +76,37 @@ public final class HandlerCatalog implements WorkCatalog {
     if (inspectsPayloads(type) && !payload.files().isEmpty()) {
       return List.of(new PayloadError("", "must be JSON without files"));
     }
-    if (entry == null
-        || ((payload.isJson() && !payload.files().isLone())
-            ? !entry.handler.enforcesSchema()
-            : entry.takesRawPayloads())) {
+    if (entry == null || (!entry.handler.enforcesSchema() && !payload.files().isEmpty())) {
+      return List.of();
+    }
+    try {
+      return checkConverted(type, entry, entry.texts.convert(payload));
+    } catch (TextPayloads.MismatchException mismatch) {
+      return List.of(mismatch.error());
+    }
+  }
+
+  /**
+   * Converts a row, a line or a text file to what the handler expects, as {@link TextPayloads}
+   * describes.
+   *
+   * @throws WorkFailedException if the text does not match the schema
+   */
+  Content converted(WorkType type, Content payload) {
+    Entry entry = entries.get(type);
+    try {
+      return entry == null ? payload : entry.texts.convert(payload);
+    } catch (TextPayloads.MismatchException mismatch) {
+      throw WorkFailedException.badInput(
+          "the payload does not satisfy the schema of %s: %s"
+              .formatted(type, JsonSchema.describe(List.of(mismatch.error()))));
+    }
+  }
+
+  private List<PayloadError> checkConverted(WorkType type, Entry entry, Content payload) {
+    if ((payload.isJson() && !payload.files().isLone())
+        ? !entry.handler.enforcesSchema()
+        : entry.takesRawPayloads()) {
       return List.of();
     }
     // An off-heap payload bypasses the pool, because its validation is limited by the heap budget.
@@ -94,7 +122,7 @@ public final class HandlerCatalog implements WorkCatalog {
   @Override
   public Requirements requirements(WorkType type, Content payload) {
     return handler(type, PayloadInspector.class)
-        .map(handler -> handler.requirements(payload))
+        .map(handler -> handler.requirements(converted(type, payload)))
         .orElse(Requirements.NONE);
   }
 
@@ -129,7 +157,9 @@ public final class HandlerCatalog implements WorkCatalog {
   @Override
   public String group(WorkType type, Content item) {
     try {
-      return handler(type, PayloadInspector.class).map(handler -> handler.group(item)).orElse("");
+      return handler(type, PayloadInspector.class)
+          .map(handler -> handler.group(converted(type, item)))
+          .orElse("");
     } catch (RuntimeException | LinkageError defect) {
       // Leave the item ungrouped. It still has to run, or its batch would never end.
       LOG.debug("The handler of {} failed to determine the group of an item", type, defect);
@@ -154,7 +184,8 @@ public final class HandlerCatalog implements WorkCatalog {
     return handler(type).filter(optional::isInstance).map(optional::cast);
   }
 
-  private record Entry(WorkHandler handler, WorkTypeDescription description, JsonSchema schema) {
+  private record Entry(
+      WorkHandler handler, WorkTypeDescription description, JsonSchema schema, TextPayloads texts) {
     /** Whether non-JSON payloads are accepted, which is the case if this peer never parses them. */
     boolean takesRawPayloads() {
       return !(handler instanceof PayloadInspector)
@@ -186,7 +217,8 @@ public final class HandlerCatalog implements WorkCatalog {
               handler.payloadSchema(),
               handler.resultSchema(),
               example),
-          schema);
+          schema,
+          new TextPayloads(handler.payloadSchema()));
     }
 
     private static JsonSchema compile(WorkHandler handler) {

@@ -305,6 +305,7 @@ public final class HandlerRunner implements JobRunner {
     Thread thread = Thread.currentThread();
     ClassLoader usual = thread.getContextClassLoader();
     try {
+      job.replacePayload(job.withMemory(() -> catalog.converted(handler.type(), job.payload())));
       List<PayloadError> errors =
           job.withMemory(() -> catalog.check(handler.type(), job.payload()));
       if (!errors.isEmpty()) {

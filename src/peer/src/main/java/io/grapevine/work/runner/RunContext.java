@@ -32,12 +32,22 @@ final class RunContext implements WorkContext, AutoCloseable {
   private final FileFolder.Scope blobs;
   private final Workspace workspace;
   private final Queue<HeapBudget.Reserved> memory = new ConcurrentLinkedQueue<>();
+  private Content payload;
   private @Nullable Output output;
 
   RunContext(HandlerRun run, FileFolder.Scope blobs) {
     this.run = run;
     this.blobs = blobs;
     this.workspace = new Workspace(blobs);
+    Content sent = run.payload();
+    this.payload =
+        isPiped()
+            ? new Content(
+                sent.mediaType().replace(Content.PIPED, ""),
+                sent.bytes(),
+                sent.digest(),
+                sent.files())
+            : sent;
   }
 
   @Override
@@ -52,11 +62,18 @@ final class RunContext implements WorkContext, AutoCloseable {
 
   @Override
   public Content payload() {
-    Content it = run.payload();
-    return isPiped()
-        ? new Content(
-            it.mediaType().replace(Content.PIPED, ""), it.bytes(), it.digest(), it.files())
-        : it;
+    return payload;
+  }
+
+  /** Sets the payload that the handler sees. A new body that is large moves off the heap. */
+  void replacePayload(Content converted) throws IOException {
+    payload =
+        converted.equals(payload) || !converted.bytes().isLarge()
+            ? converted
+            : Content.of(
+                converted.mediaType(),
+                blobs.write(converted.bytes().stream()::transferTo),
+                converted.files());
   }
 
   @Override

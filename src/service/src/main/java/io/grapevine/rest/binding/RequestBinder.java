@@ -7,6 +7,7 @@ import io.grapevine.limits.HeapBudget;
 import io.grapevine.rest.problem.ProblemException;
 import jakarta.validation.Validator;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
@@ -59,7 +60,7 @@ public final class RequestBinder extends AbstractHttpMessageConverter<RequestRec
   /**
    * Reads and validates a body.
    *
-   * @throws ProblemException if it is not one JSON object in UTF-8, or has invalid members
+   * @throws ProblemException if it is not one JSON object, or has invalid members
    * @throws HeapBudget.NoMemoryException if there is not enough memory to parse it
    */
   public <T extends RequestRecord> T bind(byte[] body, Class<T> type) {
@@ -87,6 +88,27 @@ public final class RequestBinder extends AbstractHttpMessageConverter<RequestRec
         throw refusal.apply(request, in.errors());
       }
       return request;
+    } catch (JacksonException notJson) {
+      throw JsonBody.malformed(notJson);
+    }
+  }
+
+  /**
+   * Returns the elements of a JSON array as they were sent. The caller reserves the memory.
+   *
+   * @param json a text that begins with a bracket
+   */
+  public List<RawJson> elementsOf(String json) {
+    try (var in = new BodyParser(PARSERS.createParser(ObjectReadContext.empty(), json), json)) {
+      List<RawJson> elements = new ArrayList<>();
+      for (in.nextToken(); in.nextToken() != JsonToken.END_ARRAY; ) {
+        elements.add(new RawJson(in.skipValue()));
+      }
+      if (in.nextToken() != null) {
+        throw JsonBody.malformed(
+            "There is unexpected content after the end of the array", in.currentTokenLocation());
+      }
+      return elements;
     } catch (JacksonException notJson) {
       throw JsonBody.malformed(notJson);
     }

@@ -4,17 +4,16 @@ import io.grapevine.job.Content;
 import io.grapevine.job.ListTypes;
 import io.grapevine.rest.access.AccessLevel;
 import io.grapevine.rest.access.Requires;
+import io.grapevine.rest.binding.RequestBinder;
 import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.model.SubmissionView;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
-import org.springframework.core.io.ByteArrayResource;
 import org.springframework.http.MediaType;
 import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.PostMapping;
-import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RequestHeader;
 import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RestController;
@@ -27,30 +26,66 @@ final class BatchController {
 
   private final Submissions submissions;
   private final SubmissionReader reader;
+  private final BatchReader batches;
 
-  BatchController(SubmissionReader reader, Submissions submissions) {
+  BatchController(SubmissionReader reader, RequestBinder binder, Submissions submissions) {
+    this.batches = new BatchReader(binder);
     this.submissions = submissions;
     this.reader = reader;
   }
 
+  /** Submits a batch from a JSON array of payloads, or from an object that has one. */
   @PostMapping(path = PATH, consumes = MediaType.APPLICATION_JSON_VALUE)
   @Requires(AccessLevel.SUBMIT)
   ResponseEntity<SubmissionView<JobView>> submitDocument(
-      @RequestBody BatchItems batch,
       SubmissionParameters parameters,
-      @RequestHeader("Prefer") @Nullable String prefer) {
-    return submissions.submit(reader.fromQuery(parameters, batch.type(), batch.content()), prefer);
+      Upload upload,
+      @RequestHeader("Prefer") @Nullable String prefer)
+      throws IOException {
+    return submit(batches.document(upload), parameters, prefer);
   }
 
-  /** Submits a batch from newline-delimited JSON, with one payload per line. */
-  @PostMapping(path = PATH, consumes = ListTypes.ITEMS)
+  /** Submits a batch from JSON Lines, with one payload per line. */
+  @PostMapping(
+      path = PATH,
+      consumes = {ListTypes.ITEMS, "application/jsonl"})
   @Requires(AccessLevel.SUBMIT)
   ResponseEntity<SubmissionView<JobView>> submitLines(
-      @RequestBody(required = false) @Nullable ByteArrayResource lines,
       SubmissionParameters parameters,
-      @RequestHeader("Prefer") @Nullable String prefer) {
-    Content items = BatchItems.ofLines(lines == null ? new byte[0] : lines.getByteArray());
-    return submissions.submit(reader.fromQuery(parameters, null, items), prefer);
+      Upload upload,
+      @RequestHeader("Prefer") @Nullable String prefer)
+      throws IOException {
+    return submit(batches.jsonLines(upload), parameters, prefer);
+  }
+
+  /** Submits a batch with an item for each line of a text. */
+  @PostMapping(path = PATH, consumes = MediaType.TEXT_PLAIN_VALUE)
+  @Requires(AccessLevel.SUBMIT)
+  ResponseEntity<SubmissionView<JobView>> submitText(
+      SubmissionParameters parameters,
+      Upload upload,
+      @RequestHeader("Prefer") @Nullable String prefer)
+      throws IOException {
+    return submit(batches.textLines(upload), parameters, prefer);
+  }
+
+  /** Submits a batch with an item for each row of a table. */
+  @PostMapping(
+      path = PATH,
+      consumes = {"text/csv", "text/tab-separated-values"})
+  @Requires(AccessLevel.SUBMIT)
+  ResponseEntity<SubmissionView<JobView>> submitTable(
+      SubmissionParameters parameters,
+      Upload upload,
+      @RequestHeader("Prefer") @Nullable String prefer)
+      throws IOException {
+    return submit(batches.table(upload), parameters, prefer);
+  }
+
+  private ResponseEntity<SubmissionView<JobView>> submit(
+      BatchReader.Batch batch, SubmissionParameters parameters, @Nullable String prefer) {
+    return submissions.submit(
+        reader.fromQuery(parameters, batch.type(), batch.items()), prefer, batch.writer()::refusal);
   }
 
   /** Submits a batch of any size, whose items may be files. */

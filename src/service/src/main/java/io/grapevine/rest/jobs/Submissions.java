@@ -25,6 +25,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.ResponseEntity;
 import org.springframework.stereotype.Component;
@@ -35,9 +36,11 @@ final class Submissions {
 
   private final CoordinationService service;
   private final JobViews views;
+  private final Waits waits;
   private final Duration maxWait;
 
-  Submissions(CoordinationService service, JobViews views, RestProperties properties) {
+  Submissions(CoordinationService service, JobViews views, Waits waits, RestProperties properties) {
+    this.waits = waits;
     this.service = service;
     this.views = views;
     this.maxWait = properties.maxWait();
@@ -51,15 +54,29 @@ final class Submissions {
    * @throws ProblemException if the job is not accepted
    */
   ResponseEntity<SubmissionView<JobView>> submit(JobRequest request, @Nullable String prefer) {
+    return submit(request, prefer, errors -> invalid(request.payload(), errors, ""));
+  }
+
+  /**
+   * @param invalid returns the problem for the errors in the payload
+   */
+  ResponseEntity<SubmissionView<JobView>> submit(
+      JobRequest request,
+      @Nullable String prefer,
+      Function<List<PayloadError>, ProblemException> invalid) {
     Optional<Duration> wait = WaitPreference.parse(prefer, maxWait);
     Submission answer = service.submit(request);
+    if (answer instanceof Submission.InvalidPayload(List<PayloadError> errors)) {
+      throw invalid.apply(errors);
+    }
     Job accepted = accepted(answer, request.payload());
     boolean isComplete;
     JobView view;
     try {
-      Job later = wait.map(limit -> awaited(accepted, limit)).orElse(accepted);
-      view = views.full(later);
-      isComplete = wait.isPresent() && later.status().isFinal();
+      Optional<Job> later = wait.flatMap(limit -> waits.await(accepted, limit));
+      wait = wait.filter(_ -> later.isPresent());
+      view = views.full(later.orElse(accepted));
+      isComplete = later.filter(job -> job.status().isFinal()).isPresent();
     } catch (StoreAccessException
         | UncheckedIOException
         | HeapBudget.NoMemoryException unreadable) {
@@ -145,13 +162,13 @@ final class Submissions {
   private static ProblemException invalid(
       Content payload, List<PayloadError> errors, String pointer) {
     return ListTypes.isBatch(payload.mediaType())
-        ? ValidationErrors.invalidItems(errors)
+        ? ValidationErrors.invalidItems(errors, _ -> "")
         : ValidationErrors.invalidJob(pointer + "/payload", errors);
   }
 
-  private Job awaited(Job job, Duration limit) {
+  private Job reread(Job job) {
     try {
-      return service.await(job.id(), limit).orElse(job);
+      return service.await(job.id(), Duration.ZERO).orElse(job);
     } catch (InterruptedException stopping) {
       Thread.currentThread().interrupt();
       return job;
@@ -172,7 +189,7 @@ final class Submissions {
 
   private Job cancelled(Cancellation answer) {
     // The returned job predates the cancellation, so read it again.
-    Job job = answer.tooLate() ? answer.job() : awaited(answer.job(), Duration.ZERO);
+    Job job = answer.tooLate() ? answer.job() : reread(answer.job());
     if (answer.tooLate() || (job.status().isFinal() && job.status() != JobStatus.CANCELLED)) {
       throw ProblemException.of(
           ProblemType.JOB_FINISHED,

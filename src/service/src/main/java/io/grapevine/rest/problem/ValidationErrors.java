@@ -3,6 +3,7 @@ package io.grapevine.rest.problem;
 import io.grapevine.coordination.directory.PayloadError;
 import io.grapevine.job.data.WellFormedText;
 import java.util.List;
+import java.util.function.IntFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -49,15 +50,21 @@ public final class ValidationErrors {
    * Returns the problem for a batch with invalid items.
    *
    * @param errors the errors, whose pointers begin with the index of an item
+   * @param placeOf says where the item with an index stood in the request, as in " (line 3)"
    */
-  public static ProblemException invalidItems(List<PayloadError> errors) {
+  public static ProblemException invalidItems(
+      List<PayloadError> errors, IntFunction<String> placeOf) {
     List<ValidationError> shown = forResponse("/items", errors);
     Matcher index = INDEX.matcher(errors.getFirst().pointer());
     int item = index.lookingAt() ? Integer.parseInt(index.group(1)) + 1 : 1;
     return ProblemException.of(
         ProblemType.INVALID_BATCH,
-        "Item %s (line %s) is invalid: %s %s. Nothing was submitted."
-            .formatted(item, item, shown.getFirst().pointer(), shown.getFirst().detail()),
+        "Item %s%s is invalid: %s %s. Nothing was submitted."
+            .formatted(
+                item,
+                placeOf.apply(item - 1),
+                shown.getFirst().pointer(),
+                shown.getFirst().detail()),
         shown);
   }
 

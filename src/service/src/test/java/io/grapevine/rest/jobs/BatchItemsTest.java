@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.job.Content;
 import io.grapevine.rest.binding.RequestBinder;
 import io.grapevine.rest.problem.ProblemException;
 import jakarta.validation.Validation;
@@ -25,7 +24,13 @@ class BatchItemsTest {
         .isInstanceOf(ProblemException.class);
   }
 
-  private static Content read(String body) {
-    return BINDER.bind(body.replace('\'', '"').getBytes(UTF_8), BatchItems.class).content();
+  @Test
+  void wrongNameOfATypeIsNamedAsTheCause() {
+    assertThatThrownBy(() -> read("{'type':'read_page','items':[1]}"))
+        .hasMessageContaining("such as web-scrape");
+  }
+
+  private static BatchItems read(String body) {
+    return BINDER.bind(body.replace('\'', '"').getBytes(UTF_8), BatchItems.class);
   }
 }

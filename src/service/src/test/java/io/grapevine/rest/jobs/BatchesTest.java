@@ -92,7 +92,7 @@ class BatchesTest extends RestTest {
     assertThat(answer.statusCode()).as(answer.body()).isEqualTo(202);
     assertThat(header(answer, "Location")).isEqualTo("/api/v1/jobs/" + ID);
     JobRequest request = service.requests().getLast();
-    assertThat(items(request)).isEqualTo("{\"a\": 1} \n[2]\n");
+    assertThat(items(request)).isEqualTo("{\"a\": 1}\n[2]\n");
     assertThat(request.options().timeout()).isEqualTo(Duration.ofMinutes(5));
     assertThat(request.options().labels()).containsEntry("team", "a");
     assertThat(request.options().maxAttempts()).isEqualTo(4);
@@ -170,7 +170,7 @@ class BatchesTest extends RestTest {
   @Test
   void batchWithoutBodyIsRefused() throws Exception {
     HttpRequest.Builder untyped = to("/api/v1/batches?type=echo").POST(BodyPublishers.noBody());
-    assertThat(send(untyped).statusCode()).isEqualTo(400);
+    assertThat(send(untyped).statusCode()).isEqualTo(415);
     assertThat(send(untyped.header("Content-Type", "image/")).statusCode()).isEqualTo(415);
   }
 
@@ -199,7 +199,7 @@ class BatchesTest extends RestTest {
         problem(
             submitLines("?type=echo", "[" + deepest + "]"), 400, "invalid-batch", "Invalid batch");
     assertThat(problem.path("detail").asString())
-        .contains("exceeds the maximum allowed (500)")
+        .contains("nested 500 levels deep")
         .doesNotContain("StreamReadConstraints");
     problem(
         post("/api/v1/batches?type=echo", "{\"items\":[[" + deepest + "]]}"),
@@ -210,7 +210,7 @@ class BatchesTest extends RestTest {
 
   @Test
   void errorNamesTheWrongLine() throws Exception {
-    for (String bad : List.of("{\"a\":", "1 2", "", "{\"a\":1,\"a\":2}", "[{\"b\":{},\"b\":{}}]")) {
+    for (String bad : List.of("{\"a\":", "1 2", "{\"a\":1,\"a\":2}", "[{\"b\":{},\"b\":{}}]")) {
       JsonNode problem =
           problem(
               submitLines("?type=echo", "1\n" + bad + "\n3\n"),
@@ -228,8 +228,9 @@ class BatchesTest extends RestTest {
     service.answerNext(
         new Submission.InvalidPayload(List.of(new PayloadError("/16/url", "is missing"))));
     JsonNode problem =
-        problem(submitLines("?type=echo", "1\n"), 400, "invalid-batch", "Invalid batch");
-    assertThat(problem.path("detail").asString()).contains("Item 17 (line 17)", "is missing");
+        problem(
+            submitLines("?type=echo", "1\n\n".repeat(17)), 400, "invalid-batch", "Invalid batch");
+    assertThat(problem.path("detail").asString()).contains("Item 17 (line 33)", "is missing");
   }
 
   @Test
@@ -241,7 +242,7 @@ class BatchesTest extends RestTest {
     problem(submitLines("?type=echo&colour=red", "1\n"), 400, "invalid-request", "Invalid request");
     problem(submitLines("?type=echo&timeout=5", "1\n"), 400, "invalid-request", "Invalid request");
     problem(submitLines("?type=echo&priority=x", "1\n"), 400, "invalid-request", "Invalid request");
-    problem(post("/api/v1/batches", "[1]"), 400, "malformed-json", "Malformed JSON");
+    problem(post("/api/v1/batches", "[1] 2"), 400, "malformed-json", "Malformed JSON");
     problem(
         post("/api/v1/batches", "{\"type\":\"echo\",\"item\":[1]}"),
         400,
