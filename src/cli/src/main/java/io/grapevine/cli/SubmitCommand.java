@@ -1,5 +1,6 @@
 package io.grapevine.cli;
 
+import io.grapevine.cli.common.CallBackoff;
 import io.grapevine.cli.common.PeerClient;
 import io.grapevine.cli.common.PeerCommand;
 import io.grapevine.cli.common.ProgressBar;
@@ -35,7 +36,8 @@ final class SubmitCommand extends PeerCommand {
       paramLabel = "PAYLOAD",
       description =
           "JSON, @FILE, or the fields of a form, each as NAME=TEXT or NAME=@FILE. A file's"
-              + " extension determines its media type.")
+              + " extension determines its media type. @- is standard input, and NAME=@@ada is the"
+              + " text @ada.")
   List<String> payload = new ArrayList<>();
 
   @Mixin final ResultOutput output;
@@ -58,7 +60,13 @@ final class SubmitCommand extends PeerCommand {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    Optional<String> usageError = usageError();
+    try (var input = new StandardInput(terminal)) {
+      return submit(input.spool(payload));
+    }
+  }
+
+  private int submit(List<String> payload) throws IOException, InterruptedException {
+    Optional<String> usageError = usageError(payload);
     if (usageError.isPresent()) {
       terminal.note(usageError.get());
       return ExitCode.USAGE;
@@ -83,7 +91,7 @@ final class SubmitCommand extends PeerCommand {
     return output.write(id);
   }
 
-  private Optional<String> usageError() {
+  private Optional<String> usageError(List<String> payload) {
     if (output.folder != null && !wait) {
       return Optional.of("--save needs the result, so add --wait.");
     }
@@ -110,6 +118,7 @@ final class SubmitCommand extends PeerCommand {
         terminal.note(progress);
         shown = progress;
       }
+      CallBackoff.sleep(0); // A busy peer answers without waiting.
     }
   }
 }

@@ -18,7 +18,7 @@ public final class FakeTerminal {
   public final Map<String, String> environment = new HashMap<>();
   public final List<List<String>> starts = new ArrayList<>();
   Path folder;
-  String input = "";
+  public String input = "";
   boolean isInteractive;
   boolean showsProgress;
   private final ByteArrayOutputStream out = new ByteArrayOutputStream();

@@ -13,7 +13,7 @@ public final class CallException extends IOException {
   private final String problem;
 
   /** Creates an exception for a call that received no response. */
-  CallException(String message, @Nullable Throwable cause) {
+  public CallException(String message, @Nullable Throwable cause) {
     super(message, cause);
     this.status = 0;
     this.problem = "";

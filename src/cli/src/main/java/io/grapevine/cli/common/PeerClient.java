@@ -165,7 +165,7 @@ public final class PeerClient {
    * Opens a download with the given {@code Accept} header at a byte offset. A read fails if the
    * peer is silent for a minute.
    */
-  InputStream open(String path, String accept, long from) throws IOException {
+  public InputStream open(String path, String accept, long from) throws IOException {
     Request request = Request.GET.with("Accept", accept);
     Response<InputStream> response =
         open(path, from > 0 ? request.with("Range", "bytes=" + from + "-") : request, TIMEOUT);

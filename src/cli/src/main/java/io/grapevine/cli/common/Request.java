@@ -35,6 +35,10 @@ public record Request(String method, Map<String, String> headers, List<Part> bod
     return new Request(method, Map.of("Content-Type", Content.JSON), List.of(Part.of(text)));
   }
 
+  public static Request post(String mediaType, byte[] body) {
+    return post(mediaType, List.of(new Part(body.length, out -> out.write(body))));
+  }
+
   static Request post(String mediaType, List<Part> body) {
     return new Request("POST", Map.of("Content-Type", mediaType), body);
   }

@@ -47,7 +47,7 @@ public record Upload(
   /** Returns the file referenced by an argument of the form {@code @FILE} or {@code NAME=@FILE}. */
   public static Optional<Path> fileIn(String word, Terminal terminal) {
     return Optional.of(FIELD_NAME.matcher(word).replaceFirst(""))
-        .filter(value -> value.startsWith("@"))
+        .filter(value -> value.startsWith("@") && !value.startsWith("@@"))
         .map(value -> terminal.folder().resolve(value.substring(1)));
   }
 
@@ -63,7 +63,10 @@ public record Upload(
       }
       Path file = fileIn(word, terminal).orElse(null);
       if (file != null && !(Files.isRegularFile(file) && Files.isReadable(file))) {
-        return Optional.of(file + " is not a regular file that you can read.");
+        return Optional.of(
+            file
+                + " is not a regular file that you can read."
+                + " For text that begins with @, write @@.");
       }
     }
     return Optional.empty();
@@ -81,7 +84,8 @@ public record Upload(
     // A JSON file is sent as a plain JSON payload, not as a named file.
     return file.isPresent()
         ? file(file.get(), !mediaType(file.get().toFile().getName()).equals(Content.JSON))
-        : Request.json("POST", first);
+        : Request.json(
+            "POST", first.startsWith("@@") ? JsonText.quoted(first.substring(1)) : first);
   }
 
   /**
@@ -107,9 +111,9 @@ public record Upload(
       String[] pair = field.split("=", 2);
       String head =
           "--%s\r\nContent-Disposition: form-data; name=\"%s\"".formatted(boundary, pair[0]);
-      Part value = Part.of(pair[1]);
-      if (pair[1].startsWith("@")) {
-        Path file = terminal.folder().resolve(pair[1].substring(1));
+      Part value = Part.of(pair[1].replaceFirst("^@@", "@"));
+      Path file = fileIn(field, terminal).orElse(null);
+      if (file != null) {
         String name = FileEntry.baseName(file.toString());
         Optional<Digest> known = digestIfKnown(file);
         head += "; filename=\"%s\"\r\nContent-Type: %s".formatted(name, mediaType(name));

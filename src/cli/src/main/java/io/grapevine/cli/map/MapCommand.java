@@ -20,13 +20,14 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * Runs one job for each file in a folder. This class parses the arguments, and {@link MapRun} does
- * the work through the REST API.
+ * Runs one job for each file in a folder, or for each item of a table or a list. This class parses
+ * the arguments, and {@link MapRun} or {@link ItemsRun} does the work through the REST API.
  */
 @Command(
     name = "map",
     description = {
       "Submit a job for each file, and save each result as soon as it is ready.",
+      "With --items, submit a job for each row or line, and print the results in that order.",
       "Run the same command again to resume, and to redo files that failed or changed."
     })
 public final class MapCommand extends PeerCommand {
@@ -35,7 +36,6 @@ public final class MapCommand extends PeerCommand {
 
   @Parameters(
       index = "1..*",
-      arity = "1..*",
       paramLabel = "INPUT",
       description =
           "Folders or files, and optional extra fields as NAME=TEXT or NAME=@FILE. With extra"
@@ -43,10 +43,25 @@ public final class MapCommand extends PeerCommand {
   List<String> words = new ArrayList<>();
 
   @Option(
+      names = "--items",
+      paramLabel = "FILE",
+      description =
+          "A table, a list or JSON with the items, in place of INPUT. - is standard input.")
+  @Nullable String items;
+
+  @Option(
+      names = "--format",
+      paramLabel = "FORMAT",
+      description =
+          "The format of the items: csv, txt, json or jsonl. The default is the file's extension."
+              + " Without one, text that begins with [ is json, with { or a quote jsonl, and any"
+              + " other without a separator txt.")
+  ItemsFile.@Nullable Format format;
+
+  @Option(
       names = "--save",
-      required = true,
       paramLabel = "DIR",
-      description = "The folder for the results.")
+      description = "The folder for the results. It is optional with --items.")
   @Nullable Path folder;
 
   @Option(
@@ -61,6 +76,22 @@ public final class MapCommand extends PeerCommand {
 
   @Override
   public Integer call() throws IOException {
+    if (items == null ? words.isEmpty() || folder == null || format != null : !words.isEmpty()) {
+      terminal.note("Specify either folders or files and --save DIR, or --items FILE.");
+      return ExitCode.USAGE;
+    }
+    return items == null ? mapFiles() : mapItems(items);
+  }
+
+  private int mapItems(String name) throws IOException {
+    ItemsFile file = ItemsFile.read(name, format, terminal);
+    var run = new ItemsRun(terminal, peer, requireNonNull(type), options, file);
+    boolean hasSucceeded =
+        folder == null ? run.print() : run.save(terminal.folder().resolve(folder));
+    return hasSucceeded ? ExitCode.OK : ExitCode.SOFTWARE;
+  }
+
+  private int mapFiles() throws IOException {
     List<String> fields = words.stream().filter(this::isField).toList();
     List<Path> paths =
         words.stream().filter(it -> !isField(it)).map(terminal.folder()::resolve).toList();

@@ -35,6 +35,9 @@ import java.util.stream.Stream;
 record MapInput(Path file, long size, String name, String stem, String folderName) {
   private static final Pattern SUFFIX = Pattern.compile("(?<=[^/])\\.[^./\\s]+\\z");
 
+  /** The names that Unix or Windows hides. */
+  private static final Pattern HIDDEN = Pattern.compile("(?is)\\..*|thumbs\\.db|desktop\\.ini");
+
   /**
    * Recursively lists the files under the given paths, keyed by relative path.
    *
@@ -97,7 +100,8 @@ record MapInput(Path file, long size, String name, String stem, String folderNam
 
   private static List<Path> filesIn(Path root, Terminal terminal) throws IOException {
     List<Path> found = new ArrayList<>();
-    Predicate<Path> isHidden = it -> !it.equals(root) && it.toFile().getName().startsWith(".");
+    Predicate<Path> isHidden =
+        it -> !it.equals(root) && HIDDEN.matcher(it.toFile().getName()).matches();
     var visitor =
         new SimpleFileVisitor<Path>() {
           @Override

@@ -17,6 +17,7 @@ import io.grapevine.job.data.Digest;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InterruptedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -80,34 +81,55 @@ final class MapOutput {
    *
    * @param entry the input's journal entry; only files recorded in it may be overwritten
    */
-  Map<String, String> save(MapInput input, JsonNode job, Entry entry)
-      throws IOException, InterruptedException {
+  Map<String, String> save(MapInput input, JsonNode job, Entry entry) throws IOException {
     String path = "/jobs/" + text(job, "id");
     JsonNode result = job.path("result");
-    Map<Path, Output> drafts = new LinkedHashMap<>();
-    downloads.acquire();
+    try {
+      downloads.acquire();
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("The command was interrupted.");
+    }
     try {
       boolean isFolder = JobJson.hasFilesWithin(result);
-      List<Output> outputs =
-          !isFolder
-              ? List.of(
-                  new Output(
-                      input.resultWith(suffixOf(result, input)),
-                      text(result, "digest"),
-                      download(path + "/result")))
-              : filesOf(path, input.folderName() + "/");
-      for (Output output : outputs) {
-        Path draft = journal.newDraft();
-        drafts.put(draft, output);
-        Download.save(output.bytes(), output.digest(), draft);
-      }
-      Map<String, String> saved = install(drafts, entry);
+      String suffix = suffixOf(result.at("/files/0/name"), text(result, "mediaType"), input);
+      Map<String, String> saved =
+          save(
+              isFolder
+                  ? filesOf(path, input.folderName() + "/")
+                  : List.of(
+                      new Output(
+                          input.resultWith(suffix),
+                          text(result, "digest"),
+                          download(path + "/result"))),
+              entry);
       // Delete the files of an earlier result if the new one has embedded files, or is plain JSON
       // (which is what an empty file list looks like). A single-file result may just be the same
       // output in another format, so nothing is deleted in that case.
       if (result.has("files") ? isFolder : Content.isJson(text(result, "mediaType"))) {
         deleteEarlier(folder.resolve(input.folderName()), saved.keySet(), entry);
       }
+      return saved;
+    } finally {
+      downloads.release();
+    }
+  }
+
+  /** Saves a stream as one file, and closes it. */
+  Map<String, String> save(String path, Digest digest, InputStream bytes, Entry entry)
+      throws IOException {
+    return save(List.of(new Output(path, digest.hex(), bytes)), entry);
+  }
+
+  private Map<String, String> save(List<Output> outputs, Entry entry) throws IOException {
+    Map<Path, Output> drafts = new LinkedHashMap<>();
+    try {
+      for (Output output : outputs) {
+        Path draft = journal.newDraft();
+        drafts.put(draft, output);
+        Download.save(output.bytes(), output.digest(), draft);
+      }
+      Map<String, String> saved = install(drafts, entry);
       for (Path parent :
           saved.keySet().stream()
               .map(it -> folder.resolve(it).resolveSibling(""))
@@ -117,7 +139,6 @@ final class MapOutput {
       }
       return saved;
     } finally {
-      downloads.release();
       for (Path draft : drafts.keySet()) {
         Files.deleteIfExists(draft);
       }
@@ -128,10 +149,12 @@ final class MapOutput {
     return new Download(peer, path, MapJobs.MAX_OUTAGE);
   }
 
-  private static String suffixOf(JsonNode result, MapInput input) {
-    String name = result.at("/files/0/name").asString(FileEntry.NAMELESS);
+  /**
+   * @param fileName the name of the result's file, or a missing node
+   */
+  static String suffixOf(JsonNode fileName, String mediaType, MapInput input) {
+    String name = fileName.asString(FileEntry.NAMELESS);
     if (name.equals(FileEntry.NAMELESS)) {
-      String mediaType = text(result, "mediaType");
       return mediaType.matches("[^;]*[/+]json(;.*)?")
           ? ".json"
           : mediaType.startsWith("text/") ? ".txt" : ".bin";

@@ -257,7 +257,8 @@ final class MapRun {
     JsonNode job = poller.await(id);
     if (!job.path("status").asString("").equals("SUCCEEDED")) {
       // A job from an earlier run may have failed on a bug that has since been fixed, so resubmit
-      // the file. A job that must not run twice is reported first, and only the next run repeats it.
+      // the file. A job that must not run twice is reported first, and only the next run repeats
+      // it.
       if (entry.job() != null && !job.path("delivery").asString("").equals("AT_MOST_ONCE")) {
         return false;
       }

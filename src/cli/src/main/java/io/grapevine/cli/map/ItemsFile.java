@@ -1,0 +1,83 @@
+package io.grapevine.cli.map;
+
+import io.grapevine.cli.common.Request;
+import io.grapevine.cli.common.Terminal;
+import io.grapevine.files.UserText;
+import io.grapevine.job.data.Bytes;
+import java.io.FileInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Locale;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The input of {@code map --items}, which the peer parses as the body of a batch. */
+record ItemsFile(Format format, Bytes content) {
+  /** Each format has the name of its usual extension. */
+  enum Format {
+    CSV("text/csv", "csv|tsv"),
+    TXT("text/plain", "txt"),
+    JSON("application/json", "json"),
+    JSONL("application/jsonl", "jsonl|ndjson");
+
+    private final String mediaType;
+    private final String extensions;
+
+    Format(String mediaType, String extensions) {
+      this.mediaType = mediaType;
+      this.extensions = extensions;
+    }
+  }
+
+  /**
+   * @param name a path, or - for standard input
+   */
+  static ItemsFile read(String name, @Nullable Format given, Terminal terminal) throws IOException {
+    byte[] content;
+    try (InputStream in =
+        name.equals("-")
+            ? terminal.in()
+            : new FileInputStream(terminal.folder().resolve(name).toFile())) {
+      content = in.readNBytes(Bytes.MAX_ARRAY + 1);
+    }
+    if (content.length > Bytes.MAX_ARRAY) {
+      throw new IOException("The items have more than 32 MiB. Split them into several files.");
+    }
+    String text;
+    try {
+      text = UserText.of(content, null).stripLeading();
+    } catch (UserText.NotTextException notText) {
+      throw new IOException(
+          "The items are not text in UTF-8. Save them with that encoding, and a spreadsheet as CSV"
+              + " UTF-8.",
+          notText);
+    }
+    return new ItemsFile(given == null ? formatOf(name, text) : given, Bytes.wrap(content));
+  }
+
+  private static Format formatOf(String name, String text) throws IOException {
+    Format named =
+        Stream.of(Format.values())
+            .filter(it -> name.toLowerCase(Locale.ROOT).matches("(?s).*\\.(" + it.extensions + ")"))
+            .findAny()
+            .orElse(null);
+    if (named != null && named != Format.TXT) {
+      return named;
+    }
+    if (named == null && (text.startsWith("[") || text.startsWith("{") || text.startsWith("\""))) {
+      return text.startsWith("[") ? Format.JSON : Format.JSONL;
+    }
+    // Spreadsheets save a table with tabs as .txt.
+    String separators = named == null ? "[,;\t]" : "\t";
+    if (text.lines().limit(1).anyMatch(Pattern.compile(separators).asPredicate())) {
+      throw new IOException(
+          "The items could be a table or a list of lines. Add --format csv or --format txt.");
+    }
+    return Format.TXT;
+  }
+
+  Request request() {
+    return Request.post(format.mediaType, content.array());
+  }
+}
