@@ -79,9 +79,14 @@ public final class HttpProtocol extends Http11NioProtocol {
       SocketWrapperBase<NioChannel> connection = connections.get(socket);
       if (silent.contains(socket) && hasUnreadBytes(socket)) {
         startTimer(socket); // This peer is late, not the client.
-      } else if (silent.remove(socket) && connection != null) {
+      } else if (silent.remove(socket) && connection != null && !isHttp2(connection)) {
         connection.close();
       }
+    }
+
+    /** HTTP/2 has timeouts of its own, and its requests never pass the processor below. */
+    private static boolean isHttp2(SocketWrapperBase<NioChannel> connection) {
+      return connection.getCurrentProcessor() instanceof Processor it && it.isUpgrade();
     }
 
     private static boolean hasUnreadBytes(SocketChannel socket) {
