@@ -65,7 +65,7 @@ record BatchReader(RequestBinder binder) {
         false,
         "line",
         (text, items) -> {
-          items.addLines(text, JsonText::quoted);
+          items.addLines(text, line -> JsonText.quoted(line.strip()));
           return new Description(null, ListTypes.TEXT_ITEMS);
         });
   }

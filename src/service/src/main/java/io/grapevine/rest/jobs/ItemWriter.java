@@ -43,8 +43,8 @@ final class ItemWriter {
   void addLines(String text, UnaryOperator<String> toJson) throws IOException {
     int number = 1;
     for (Iterator<String> lines = text.lines().iterator(); lines.hasNext(); number++) {
-      String line = lines.next().strip();
-      if (!line.isEmpty()) {
+      String line = lines.next();
+      if (!line.isBlank()) {
         add(toJson.apply(line), number);
       }
     }

@@ -84,7 +84,7 @@ class ListJobsTest extends RestTest {
 
   @ParameterizedTest
   @CsvSource({
-    "status=running, status",
+    "status=waiting, status",
     "status=, status",
     "type=A_B, type",
     "submittedAfter=yesterday, submittedAfter",
