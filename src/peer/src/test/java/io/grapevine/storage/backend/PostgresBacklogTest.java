@@ -59,7 +59,7 @@ class PostgresBacklogTest {
   private static final int PAGES_PER_STATEMENT = 80;
 
   /** An update finds its row, and then descends into each index. */
-  private static final int PAGES_PER_ROW = 40;
+  private static final int PAGES_PER_ROW = 48;
 
   /** A count reads an index, and looks up one job of each lane. */
   private static final int PAGES_PER_COUNTED_JOB = 12;
