@@ -1,6 +1,7 @@
 package io.grapevine.starter;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.grapevine.client.JobBuilder;
 import io.grapevine.client.JobClient;
@@ -9,6 +10,7 @@ import io.grapevine.client.JobId;
 import io.grapevine.starter.TestApplications.WithDatabase;
 import io.grapevine.storage.sql.TestPostgres;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -53,6 +55,11 @@ class PostgresOutboxTest extends OutboxContract {
               .toList();
       List<JobId> ids = new ArrayList<>();
       for (int number = 0; number < 100; number++) {
+        if (number % 10 == 0) {
+          // The ids of two instances are ordered only to the millisecond.
+          long previous = System.currentTimeMillis();
+          await().pollDelay(Duration.ZERO).until(() -> System.currentTimeMillis() > previous);
+        }
         var instance = instances.get(number / 10 % 2);
         JobBuilder job = instance.getBean(JobClient.class).job("book", number).concurrencyKey("k");
         ids.add(
