@@ -5,10 +5,13 @@ import io.grapevine.work.PythonTasks;
 import java.io.Closeable;
 import java.security.Security;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Import;
+import org.springframework.context.support.GenericApplicationContext;
 import sun.misc.Signal;
 
 /**
@@ -38,8 +41,14 @@ public class GrapevineService {
     System.getProperties().putIfAbsent("debug", "false");
     System.getProperties().putIfAbsent("trace", "false");
     SpringApplication application = new SpringApplication(GrapevineService.class);
+    CompletableFuture<Boolean> stopped = new CompletableFuture<>();
     application.addInitializers(
-        it -> it.getBeanFactory().registerSingleton("grapevinePythonTasks", tasks));
+        (GenericApplicationContext it) -> {
+          DefaultListableBeanFactory beans = it.getDefaultListableBeanFactory();
+          beans.registerSingleton("grapevinePythonTasks", tasks);
+          // The first bean is destroyed last.
+          beans.registerDisposableBean("grapevineStopped", () -> stopped.complete(true));
+        });
     ConfigurableApplicationContext context = application.run(settings);
     if (!tasks.equals(PythonTasks.NONE)) {
       NonBlockingConsole.install();
@@ -48,7 +57,9 @@ public class GrapevineService {
     Thread hook = new Thread(() -> abortDrainOnNextSignal(peer));
     Runtime.getRuntime().addShutdownHook(hook);
     return () -> {
+      // This returns at once if another thread is closing the context, such as Spring's hook.
       context.close();
+      stopped.join();
       Runtime.getRuntime().removeShutdownHook(hook);
     };
   }

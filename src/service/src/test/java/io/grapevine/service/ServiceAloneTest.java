@@ -7,9 +7,12 @@ import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.machine.AddressFile;
 import io.grapevine.job.WorkType;
 import io.grapevine.testing.JobSamples;
+import io.grapevine.work.PythonTasks;
 import io.grapevine.work.WorkContext;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
+import java.io.Closeable;
+import java.lang.Thread.State;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -18,10 +21,14 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.beans.factory.DisposableBean;
 import org.springframework.boot.SpringApplication;
 import org.springframework.context.ConfigurableApplicationContext;
 
@@ -77,6 +84,45 @@ class ServiceAloneTest {
     }
   }
 
+  /**
+   * At exit, Spring's shutdown hook is the first closer, and the one that stops Python the second.
+   */
+  @Test
+  void secondCloseReturnsOnlyOnceTheServiceHasStopped(@TempDir Path data) throws Exception {
+    String bean = "--spring.main.sources=" + SlowStop.class.getName();
+    Closeable service = GrapevineService.start(settings(data, "memory", bean), PythonTasks.NONE);
+    FutureTask<Boolean> first = closing(service);
+    FutureTask<Boolean> second = closing(service);
+
+    Thread.ofPlatform().start(first);
+    SlowStop.BEGUN.join();
+    Thread closer = Thread.ofPlatform().start(second);
+    await().atMost(PATIENCE).until(() -> second.isDone() || closer.getState() == State.WAITING);
+    SlowStop.RELEASED.complete(true);
+
+    assertThat(List.of(first.get(), second.get())).containsOnly(true);
+  }
+
+  /** Closes the service, and then tells whether its stop had been released. */
+  private static FutureTask<Boolean> closing(Closeable service) {
+    return new FutureTask<>(
+        () -> {
+          service.close();
+          return SlowStop.RELEASED.isDone();
+        });
+  }
+
+  static class SlowStop implements DisposableBean {
+    static final CompletableFuture<Boolean> BEGUN = new CompletableFuture<>();
+    static final CompletableFuture<Boolean> RELEASED = new CompletableFuture<>();
+
+    @Override
+    public void destroy() {
+      BEGUN.complete(true);
+      RELEASED.join();
+    }
+  }
+
   static class HeldTask implements WorkHandler {
     final CountDownLatch started = new CountDownLatch(1);
     final CountDownLatch released = new CountDownLatch(1);
@@ -103,13 +149,19 @@ class ServiceAloneTest {
   private static ConfigurableApplicationContext start(Path data, String store, Class<?>... beans) {
     var application = new SpringApplication(GrapevineService.class);
     application.addPrimarySources(List.of(beans));
-    return application.run(
-        "--server.port=0",
-        "--grapevine.access.open=true",
-        "--grapevine.access.key-file=" + data.resolve("access.key"),
-        "--grapevine.identity.key-file=" + data.resolve("peer.key"),
-        "--grapevine.storage.url=" + store,
-        "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
-        "--grapevine.network.mdns=false");
+    return application.run(settings(data, store));
+  }
+
+  private static String[] settings(Path data, String store, String... more) {
+    Stream<String> usual =
+        Stream.of(
+            "--server.port=0",
+            "--grapevine.access.open=true",
+            "--grapevine.access.key-file=" + data.resolve("access.key"),
+            "--grapevine.identity.key-file=" + data.resolve("peer.key"),
+            "--grapevine.storage.url=" + store,
+            "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
+            "--grapevine.network.mdns=false");
+    return Stream.concat(usual, Stream.of(more)).toArray(String[]::new);
   }
 }
