@@ -13,6 +13,7 @@ import io.grapevine.starter.TestApplications.WithDatabase;
 import io.grapevine.storage.sql.Database;
 import java.nio.file.Path;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -92,9 +93,17 @@ class H2OutboxTest extends OutboxContract {
 
     client.await(ids.get(2), PATIENCE);
     assertThat(client.find(ids.get(1))).isEmpty();
-    assertThatExceptionOfType(JobRejectedException.class)
-        .isThrownBy(client.job("echo", 3).concurrencyKey("held", 2)::submit)
-        .withMessageContaining("could overtake");
+    // The relay tries the held rows again each second, and the key must stay closed meanwhile.
+    await()
+        .atMost(PATIENCE)
+        .during(Duration.ofSeconds(3))
+        .pollInterval(Duration.ofMillis(1))
+        .failFast(
+            () ->
+                assertThatExceptionOfType(JobRejectedException.class)
+                    .isThrownBy(client.job("echo", 3).concurrencyKey("held", 2)::submit)
+                    .withMessageContaining("could overtake"))
+        .until(() -> true);
 
     execute(store, "DROP TRIGGER poison");
     client.await(ids.get(1), PATIENCE);

@@ -77,12 +77,15 @@ final class OutboxRelay implements AutoCloseable {
   /** The jobs whose rows are deleted, but whose receipts are still in the store. */
   private final Set<JobId> receipts = ConcurrentHashMap.newKeySet();
 
-  private final Set<String> heldKeys = ConcurrentHashMap.newKeySet();
+  /** The keys that were held at the end of the latest pass. */
+  private volatile Set<String> closedKeys = Set.of();
+
   private volatile boolean hasFailed;
 
   /** This field and the following ones are accessed only by the task's thread. */
   private final Set<JobId> held = new HashSet<>();
 
+  private final Set<String> heldKeys = new HashSet<>();
   private long retryAt = System.nanoTime();
   private long deleteReceiptsAt = System.nanoTime();
 
@@ -154,7 +157,7 @@ final class OutboxRelay implements AutoCloseable {
             .map(Arrival::done);
     return awaitBriefly(Stream.concat(Stream.of(firstPass), earlier))
         && !hasFailed
-        && !heldKeys.contains(concurrencyKey);
+        && !closedKeys.contains(concurrencyKey);
   }
 
   private static boolean awaitBriefly(Stream<CompletableFuture<Void>> futures) {
@@ -170,6 +173,7 @@ final class OutboxRelay implements AutoCloseable {
       if (hasTable.getAsBoolean()) {
         relayAll();
       }
+      closedKeys = Set.copyOf(heldKeys);
       hasFailed = false;
     } catch (RuntimeException failed) {
       LOG.atLevel(hasFailed ? Level.DEBUG : Level.WARN)
