@@ -87,9 +87,7 @@ class ProtectedResultsIT {
 
     assertThat(deployment.send(result(jobs.getLast(), ADA)).statusCode()).isEqualTo(200);
 
-    await()
-        .atMost(PATIENCE)
-        .until(() -> deployment.send(result(jobs.getLast(), ADMIN)).statusCode() == 410);
+    awaitEviction(jobs.getLast());
     assertThat(deployment.bean(PEER, Peer.class).backend().fileUsage().protectedBytes())
         .isGreaterThan(800_000);
     assertThat(submit(ADA).statusCode()).isEqualTo(202);
@@ -110,7 +108,14 @@ class ProtectedResultsIT {
 
     assertThat(deployment.send(result(job, BOB)).statusCode()).isEqualTo(200);
 
-    await().atMost(PATIENCE).until(() -> deployment.send(result(job, ADMIN)).statusCode() == 410);
+    awaitEviction(job);
+  }
+
+  /** It asks only for the head, because the eviction would cut a download off. */
+  private void awaitEviction(String job) {
+    await()
+        .atMost(PATIENCE)
+        .until(() -> deployment.send(result(job, ADMIN).HEAD()).statusCode() == 410);
   }
 
   private String largeResult(String letter) {

@@ -248,6 +248,24 @@ class SavedInputIT {
   }
 
   @Test
+  void optionThatIsAddedOnResumeHoldsForTheRepeatedItems() throws IOException {
+    Files.writeString(home.resolve("a.txt"), "Ada\nBob\n");
+    String map = "map greet --items a.txt --save out";
+    broken.add("Bob");
+    run(1, map);
+    broken.clear();
+
+    run(0, map + " -o attemptTimeout=7h");
+
+    String batch = user.err().lines().filter(it -> it.startsWith("Batch ")).toList().getLast();
+    JsonNode children =
+        deployment.get(PEER, "jobs?parent=" + batch.substring("Batch ".length()), KEY);
+    assertThat(children.path("items").findValuesAsString("attemptTimeout"))
+        .containsOnlyOnce("PT7H");
+    assertThat(calls).containsExactlyInAnyOrder("Ada", "Bob", "Bob");
+  }
+
+  @Test
   void mapWithAFolderContinuesItsBatchAfterAnInterruption() throws IOException {
     Files.writeString(home.resolve("a.csv"), "name,count\nAda,\nfile,3\n");
     Path obstacle =

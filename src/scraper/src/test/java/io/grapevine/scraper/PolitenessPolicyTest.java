@@ -76,6 +76,20 @@ class PolitenessPolicyTest extends ScrapeFixture {
   }
 
   @Test
+  void largeRulesOfManySitesPushTheOldestOutOfTheCache() throws Exception {
+    page("/robots.txt", OK, "User-agent: *\nDisallow: /\n#" + "x".repeat(490 << 10));
+    WebScrapeHandler handler = polite();
+    RawServer first = site();
+    failureOf(handler, first.url("/"));
+    for (int i = 0; i < 50; i++) {
+      failureOf(handler, site().url("/"));
+    }
+
+    assertThat(failureOf(handler, first.url("/")).detail()).contains("does not allow");
+    assertThat(paths(first)).containsExactly("/robots.txt", "/robots.txt");
+  }
+
+  @Test
   void redirectToAForbiddenPageIsNotFollowed() throws Exception {
     page("/robots.txt", OK, "User-agent: *\nDisallow: /private");
     page("/open", "302 Found\r\nLocation: /private", "");
