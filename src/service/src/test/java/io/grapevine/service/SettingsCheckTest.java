@@ -99,7 +99,7 @@ public class SettingsCheckTest {
     String yaml =
         "grapevine.process.commands.convert:\n  arguments: [ffmpeg, %s]".formatted(argument);
 
-    assertThat(mistakesOfYaml(yaml)).matches(advice == null ? "" : ".*" + advice + "[.,].*");
+    assertThat(mistakesOfYaml(yaml)).matches(advice == null ? "" : "(?s).*" + advice + "[.,].*");
   }
 
   @ParameterizedTest
@@ -110,6 +110,8 @@ public class SettingsCheckTest {
         "worker.attributes.country, NO, true",
         "worker.attributes.rack, 010, true",
         "access.keys.ada.key, 1_000_000_000_000_000_000, true",
+        "worker.attributes.owner, null, true",
+        "worker.attributes.home, ~, true",
         "name, 0x1F, true",
         "name, {a: 1}, true",
         "worker.attributes.python, '3.10', false",

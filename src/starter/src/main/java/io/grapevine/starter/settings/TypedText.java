@@ -24,11 +24,11 @@ import org.yaml.snakeyaml.nodes.Tag;
 
 /**
  * Compares a setting that takes text with what its file says. YAML 1.1 reads {@code 3.10} as 3.1,
- * {@code NO} as false and {@code 16:9} as 969, and Spring reads a properties file as ISO 8859-1.
- * Text that survives, such as {@code 2} or {@code true}, needs no quotes.
+ * {@code NO} as false, {@code ~} as nothing and {@code 16:9} as 969, and Spring reads a properties
+ * file as ISO 8859-1. Text that survives, such as {@code 2} or {@code true}, needs no quotes.
  */
 final class TypedText {
-  private static final List<Tag> CONVERTED = List.of(Tag.INT, Tag.FLOAT, Tag.BOOL);
+  private static final List<Tag> CONVERTED = List.of(Tag.INT, Tag.FLOAT, Tag.BOOL, Tag.NULL);
 
   private TypedText() {}
 
@@ -55,7 +55,7 @@ final class TypedText {
             : Optional.empty();
       }
       // Spring puts a key that is not a string in brackets.
-      return value instanceof CharSequence && !name.contains("[")
+      return value instanceof CharSequence text && !text.isEmpty() && !name.contains("[")
           ? Optional.empty()
           : findChangeInYaml(file, place, name, value.toString());
     } catch (IOException _) {
