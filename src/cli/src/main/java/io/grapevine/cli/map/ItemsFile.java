@@ -46,7 +46,7 @@ record ItemsFile(Format format, Bytes content) {
     }
     String text;
     try {
-      text = UserText.of(content, null).stripLeading();
+      text = UserText.of(content, null);
     } catch (UserText.NotTextException notText) {
       throw new IOException(
           "The items are not text in UTF-8. Save them with that encoding, and a spreadsheet as CSV"
@@ -65,14 +65,15 @@ record ItemsFile(Format format, Bytes content) {
     if (named != null && named != Format.TXT) {
       return named;
     }
-    if (named == null && (text.startsWith("[") || text.startsWith("{") || text.startsWith("\""))) {
-      return text.startsWith("[") ? Format.JSON : Format.JSONL;
+    // The peer parses JSON strictly, so it refuses other text that begins like it.
+    String start = text.stripLeading();
+    if (named == null && (start.startsWith("[") || start.startsWith("{"))) {
+      return start.startsWith("[") ? Format.JSON : Format.JSONL;
     }
     // Spreadsheets save a table with tabs as .txt.
-    String separators = named == null ? "[,;\t]" : "\t";
-    if (text.lines().limit(1).anyMatch(Pattern.compile(separators).asPredicate())) {
+    if (Pattern.compile(named == null ? "[,;\t\"]" : "\t").matcher(text).find()) {
       throw new IOException(
-          "The items could be a table or a list of lines. Add --format csv or --format txt.");
+          "The items may not be plain lines. Add --format csv, --format jsonl or --format txt.");
     }
     return Format.TXT;
   }

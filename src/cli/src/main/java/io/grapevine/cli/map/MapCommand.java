@@ -54,8 +54,8 @@ public final class MapCommand extends PeerCommand {
       paramLabel = "FORMAT",
       description =
           "The format of the items: csv, txt, json or jsonl. The default is the file's extension."
-              + " Without one, text that begins with [ is json, with { or a quote jsonl, and any"
-              + " other without a separator txt.")
+              + " Without one, text that begins with [ is json, with { jsonl, and any"
+              + " other without a separator or a quote txt.")
   ItemsFile.@Nullable Format format;
 
   @Option(
