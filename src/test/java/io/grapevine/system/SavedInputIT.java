@@ -38,7 +38,7 @@ class SavedInputIT {
   private static final String KEY = "k".repeat(32);
   private static final String SCHEMA =
       """
-      {"type":"object","required":["name"],"properties":{"name":{"type":"string"},"count":{"type":"integer"}}}\
+      {"type":"object","required":["name"],"properties":{"name":{"type":"string"},"count":{"type":"integer"},"price":{"type":"number"}}}\
       """;
 
   /** The names that the type greet has got. It fails for those that are broken. */
@@ -204,6 +204,38 @@ class SavedInputIT {
 
     assertThat(run(0, "map greet --items - --format csv"))
         .isEqualTo("{\"item\":1,\"result\":{\"name\":\"Ada\",\"count\":7}}\n");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "a, Title/name;count/Ada;1",
+    "a, '\tname/0\tAda'",
+    "a, \"Heroes\"/\"Low\"",
+    "a.txt, Title/name\tcount/Ada\t1"
+  })
+  void itemsThatCouldHaveAnotherFormatAreNotTakenForLines(String file, String rows)
+      throws IOException {
+    Files.writeString(home.resolve(file), rows.replace('/', '\n'));
+
+    run(1, "map greet --items " + file);
+
+    assertThat(user.err()).contains("--format");
+    assertThat(calls).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "name,price/Ada,1.250 | true",
+        "name;price/Ada;1.250 | false",
+        "name\tprice/Ada\t1.250 | false"
+      })
+  void pointBeforeThreeDigitsIsADecimalPointOnlyAmongCommas(String rows, boolean isRead) {
+    String answer =
+        post("batches?type=greet", "text/csv", rows.replace('/', '\n').getBytes(UTF_8)).body();
+
+    assertThat(answer).contains(isRead ? "\"price\":1.25" : "1250 or 1.2500");
   }
 
   @Test

@@ -70,6 +70,13 @@ record ExpectedValue(JsonNode document, List<JsonNode> options) {
                         && !it.has("contentEncoding"));
   }
 
+  /** Whether the handler reads the payload as bytes and not as JSON, as a command does. */
+  boolean takesOnlyBytes() {
+    return !options.isEmpty()
+        && options.stream()
+            .allMatch(it -> it.has("contentMediaType") && !it.has("type") && !isFile(it));
+  }
+
   boolean takesOnlyFiles() {
     return options.stream().anyMatch(ExpectedValue::isFile)
         && options.stream().allMatch(it -> isFile(it) || typesOf(it).anyMatch("null"::equals));

@@ -105,34 +105,22 @@ final class TextPayloads {
     }
     try (var _ = reserve(payload.size())) {
       JsonNode sent = JsonMapper.shared().readTree(payload.bytes().stream());
-      JsonNode value = sent.isString() ? ofLine(sent.stringValue()) : ofRow(sent);
-      if (payload.mediaType().endsWith(ListTypes.SEMICOLONS)) {
-        value.forEachEntry(
-            (name, it) -> refuseThousands(name, sent.path(name).stringValue(""), it));
+      if (sent.isString() && expected.takesOnlyBytes()) {
+        return Content.of("text/plain;charset=utf-8", sent.stringValue().getBytes(UTF_8));
       }
-      return json(value);
-    }
-  }
-
-  /** Spreadsheets use semicolons where the decimal mark is a comma, and a point groups digits. */
-  private static void refuseThousands(String name, String text, JsonNode value) {
-    if (value.isNumber() && THOUSANDS.matcher(text).matches()) {
-      throw mismatch(
-          FileEntry.placeOf(name),
-          "%s or %s0, because in a table with semicolons a point before three digits may mark thousands"
-              .formatted(text.replace(".", ""), text),
-          text);
+      boolean hasCommas = payload.mediaType().endsWith(ListTypes.COMMAS);
+      return json(sent.isString() ? ofLine(sent.stringValue()) : ofRow(sent, hasCommas));
     }
   }
 
   private JsonNode ofLine(String text) {
     return expected
         .soleField()
-        .<JsonNode>map(name -> ofRow(NODES.objectNode().put(name, text)))
-        .orElseGet(() -> ofCell(text, expected, ""));
+        .<JsonNode>map(name -> ofRow(NODES.objectNode().put(name, text), false))
+        .orElseGet(() -> ofCell(text, expected, "", false));
   }
 
-  private JsonNode ofRow(JsonNode row) {
+  private JsonNode ofRow(JsonNode row, boolean hasCommas) {
     if (!row.isObject() || !row.valueStream().allMatch(JsonNode::isString)) {
       throw new MismatchException("", "must be a string, or an object of strings");
     }
@@ -141,7 +129,9 @@ final class TextPayloads {
     row.forEachEntry(
         (name, cell) ->
             value.set(
-                name, ofCell(cell.stringValue(), expected.field(name), FileEntry.placeOf(name))));
+                name,
+                ofCell(
+                    cell.stringValue(), expected.field(name), FileEntry.placeOf(name), hasCommas)));
     return value;
   }
 
@@ -168,13 +158,25 @@ final class TextPayloads {
     }
   }
 
-  private static JsonNode ofCell(String text, ExpectedValue expected, String pointer) {
+  /**
+   * @param hasCommas whether commas separate the columns. Where the decimal mark is a comma,
+   *     spreadsheets use another separator, and a point groups digits
+   */
+  private static JsonNode ofCell(
+      String text, ExpectedValue expected, String pointer, boolean hasCommas) {
     if (expected.takesOnlyFiles()) {
       throw mismatch(pointer, "a file, as grapevine map sends for each one in a folder", text);
     }
     if (expected.takesOnlyDates() && !DATE.matcher(text).matches()) {
       // Some validators would read a spreadsheet's serial number as seconds since 1970.
       throw mismatch(pointer, "a date such as 2030-01-31 or 2030-01-31T14:30:00", text);
+    }
+    if (!hasCommas && expected.takes("number") && THOUSANDS.matcher(text).matches()) {
+      throw mismatch(
+          pointer,
+          "%s or %s0, because a point before three digits may mark thousands unless commas separate the columns"
+              .formatted(text.replace(".", ""), text),
+          text);
     }
     if (expected.takesText()) {
       return NODES.stringNode(text);

@@ -15,6 +15,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class TextPayloadsTest {
   private static final String ORDER =
@@ -41,7 +42,6 @@ class TextPayloadsTest {
           paid  | no                       | false
           day   | 2030-01-31               | '2030-01-31'
           tags  | [1, 2.50]                | [1, 2.50]
-          price | 1.250                    | 1.250
           """)
   void cellGetsTheTypeOfItsField(String field, String cell, String value) {
     assertThat(convert(ORDER, "{'account':'007','%s':'%s'}".formatted(field, cell)))
@@ -94,17 +94,28 @@ class TextPayloadsTest {
         .hasMessageContaining("must be a file");
   }
 
-  @Test
-  void pointThatMayMarkThousandsIsRefusedInATableWithSemicolons() {
-    Content row =
-        Content.of(
-            Content.TEXT + ListTypes.SEMICOLONS, json("{'account':'1.250','price':'1.250'}"));
+  @ParameterizedTest
+  @ValueSource(strings = {"{'type':'number'}", "{'anyOf':[{'type':'number'},{'type':'string'}]}"})
+  void pointThatMayMarkThousandsIsRefusedUnlessCommasSeparateTheColumns(String number) {
+    String schema = "{'type':'object','properties':{'account':{},'price':%s}}".formatted(number);
+    String row = "{'account':'1.250','price':'1.250'}";
 
-    assertThatThrownBy(() -> texts(ORDER).convert(row))
+    assertThatThrownBy(() -> convert(schema, row))
         .isInstanceOfSatisfying(
             TextPayloads.MismatchException.class,
             it -> assertThat(it.error().pointer()).isEqualTo("/price"))
         .hasMessageContaining("1250 or 1.2500");
+    assertThatThrownBy(() -> convert(number, "'1.250'")).hasMessageContaining("1250 or 1.2500");
+    assertThat(text(texts(schema).convert(Content.of(Content.TEXT + ListTypes.COMMAS, json(row)))))
+        .matches("\\{'account':'1.250','price':'?1.250'?}");
+  }
+
+  @Test
+  void commandGetsTheTextOfALineAndTheJsonOfARow() {
+    String bytes = "{'contentMediaType':'application/octet-stream'}";
+
+    assertThat(convert(bytes, "'Zoë\\\\b'")).isEqualTo("Zoë\\b");
+    assertThat(convert(bytes, "{'a':'1'}")).isEqualTo("{'a':'1'}");
   }
 
   @Test

@@ -76,9 +76,8 @@ record BatchReader(RequestBinder binder) {
         false,
         "row",
         (text, items) -> {
-          boolean hasSemicolons = TableReader.read(text, items) == ';';
-          return new Description(
-              null, ListTypes.TEXT_ITEMS + (hasSemicolons ? ListTypes.SEMICOLONS : ""));
+          boolean hasCommas = TableReader.read(text, items);
+          return new Description(null, ListTypes.TEXT_ITEMS + (hasCommas ? ListTypes.COMMAS : ""));
         });
   }
 

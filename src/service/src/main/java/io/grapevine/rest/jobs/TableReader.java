@@ -8,8 +8,11 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.StringJoiner;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
@@ -26,11 +29,14 @@ import tools.jackson.dataformat.csv.CsvSchema;
  *
  * <p>The separator is a tab if the header has one outside quotes, or else a semicolon, or else a
  * comma. In that order, each is less likely to be part of a name. Every row must have a cell for
- * each column, so a title above the header, a wrong separator or an unquoted decimal comma is
- * refused and never misread.
+ * each column, which shows most titles, wrong separators and unquoted decimal commas. The handler's
+ * schema shows the others, if it lists its fields.
  */
 final class TableReader {
   private static final List<Character> SEPARATORS = List.of('\t', ';', ',');
+
+  /** A first line by which some programs tell Excel the separator. Excel does not show it. */
+  private static final Pattern SEPARATOR_HINT = Pattern.compile("sep=([\t;,|])\\R");
 
   /** The number of columns in a sheet of Excel or LibreOffice. */
   private static final int MAX_COLUMNS = 16_384;
@@ -49,21 +55,24 @@ final class TableReader {
   }
 
   /**
-   * Adds the rows, and returns the separator.
+   * Adds the rows, and returns whether commas separate their cells.
    *
    * @throws ProblemException if the table is malformed
    */
-  static char read(String text, ItemWriter items) throws IOException {
+  static boolean read(String saved, ItemWriter items) throws IOException {
+    Matcher hint = SEPARATOR_HINT.matcher(saved);
+    boolean hasHint = hint.lookingAt();
+    String text = hasHint ? saved.substring(hint.end()) : saved;
+    List<Character> separators = hasHint ? List.of(hint.group(1).charAt(0)) : SEPARATORS;
     // If the header is a single cell, a separator in a later row shows that it is a title.
-    char separator =
+    Optional<Character> separator =
         Stream.of(1, Integer.MAX_VALUE)
-            .flatMap(rows -> SEPARATORS.stream().filter(it -> splitsAnyOf(text, it, rows)))
-            .findFirst()
-            .orElse(',');
-    TableReader table = new TableReader(text, separator);
+            .flatMap(rows -> separators.stream().filter(it -> splitsAnyOf(text, it, rows)))
+            .findFirst();
+    TableReader table = new TableReader(text, separator.orElse(separators.getLast()));
     try {
       table.readRows(items);
-      return separator;
+      return separator.equals(Optional.of(','));
     } catch (JacksonException _) {
       throw refusal(
           "Row %s has a quote that is not closed, or text after a closing quote. Within quotes, write a quote twice."

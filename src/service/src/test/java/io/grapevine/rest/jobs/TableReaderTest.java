@@ -28,6 +28,7 @@ class TableReaderTest {
         "\"name\";\"account\"\n\"Zoë\";\"007\"\n\"a, b; \"\"c\"\"\nd\";\"\"\n",
         "\n;;\nname;account;\n;;\nZoë;007;\n\n\"a, b; \"\"c\"\"\nd\";;\n;;\n",
         ",name,account\n,Zoë,007\n,\"a, b; \"\"c\"\"\nd\",\n",
+        "sep=;\r\nname;account\r\nZoë;007\r\n\"a, b; \"\"c\"\"\nd\";",
         "name, account \nZoë , 007\n \"a, b; \"\"c\"\"\nd\", \n"
       })
   void tableGivesTheSameItemsHoweverItWasSaved(String table) throws IOException {
@@ -61,6 +62,17 @@ class TableReaderTest {
     assertThatThrownBy(() -> read(rows.replace('/', '\n')))
         .isInstanceOf(ProblemException.class)
         .hasMessageContaining(cause);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {"a,b/1,2 | true", "a;b/1;2 | false", "a/1 | false"})
+  void commasSeparateOnlyATableWithSeveralColumns(String rows, boolean hasCommas)
+      throws IOException {
+    var items = new ItemWriter(new ByteArrayOutputStream(), "row");
+
+    assertThat(TableReader.read(rows.replace('/', '\n'), items)).isEqualTo(hasCommas);
   }
 
   private static String read(String table) throws IOException {
