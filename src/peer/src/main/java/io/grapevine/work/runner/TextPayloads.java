@@ -20,6 +20,7 @@ import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonPointer;
@@ -51,7 +52,9 @@ final class TextPayloads {
   private static final Pattern DATE = Pattern.compile("[0-9]{4}-[0-9]{2}-[0-9]{2}([Tt ].+)?");
   private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
 
-  private static final Pattern THOUSANDS = Pattern.compile("[+-]?[1-9][0-9]{0,2}\\.[0-9]{3}");
+  /** It allows any white space around the number, because Python's Decimal does. */
+  private static final Pattern THOUSANDS =
+      Pattern.compile("(?U)\\s*([+-]?[1-9][0-9]{0,2})\\.([0-9]{3})\\s*");
 
   private final ExpectedValue expected;
 
@@ -171,11 +174,12 @@ final class TextPayloads {
       // Some validators would read a spreadsheet's serial number as seconds since 1970.
       throw mismatch(pointer, "a date such as 2030-01-31 or 2030-01-31T14:30:00", text);
     }
-    if (!hasCommas && expected.takes("number") && THOUSANDS.matcher(text).matches()) {
+    Matcher grouped = THOUSANDS.matcher(text);
+    if (!hasCommas && grouped.matches() && expected.takes("number")) {
       throw mismatch(
           pointer,
-          "%s or %s0, because a point before three digits may mark thousands unless commas separate the columns"
-              .formatted(text.replace(".", ""), text),
+          "%1$s%2$s or %1$s.%2$s0, because a point before three digits may mark thousands unless commas separate the columns"
+              .formatted(grouped.group(1), grouped.group(2)),
           text);
     }
     if (expected.takesText()) {

@@ -105,7 +105,9 @@ class TextPayloadsTest {
             TextPayloads.MismatchException.class,
             it -> assertThat(it.error().pointer()).isEqualTo("/price"))
         .hasMessageContaining("1250 or 1.2500");
-    assertThatThrownBy(() -> convert(number, "'1.250'")).hasMessageContaining("1250 or 1.2500");
+    for (String line : List.of("'1.250'", "' 1.250\u00A0'")) {
+      assertThatThrownBy(() -> convert(number, line)).hasMessageContaining("1250 or 1.2500");
+    }
     assertThat(text(texts(schema).convert(Content.of(Content.TEXT + ListTypes.COMMAS, json(row)))))
         .matches("\\{'account':'1.250','price':'?1.250'?}");
   }
