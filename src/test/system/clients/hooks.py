@@ -6,6 +6,7 @@ import schemathesis
 from schemathesis.specs.openapi.checks import positive_data_acceptance
 
 schemathesis.serializer.alias("application/x-ndjson", "text/plain")
+schemathesis.serializer.alias("application/jsonl", "text/plain")
 schemathesis.serializer.alias("application/vnd.grapevine.children", "text/plain")
 
 # A request that fits the contract must be accepted, unless the answer gives one of these reasons.
