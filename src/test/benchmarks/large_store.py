@@ -101,7 +101,8 @@ class PostgresStore:
         server.query("ALTER ROLE postgres SET search_path = grapevine")
 
     def rows(self, query: str) -> list[list[str]]:
-        return [line.split("|") for line in self.server.query(query).splitlines()]
+        # The definition of an index may contain the operator ||.
+        return [re.split(r"(?<!\|)\|(?!\|)", line) for line in self.server.query(query).splitlines()]
 
     def execute(self, script: str) -> None:
         self.server.query(script)
