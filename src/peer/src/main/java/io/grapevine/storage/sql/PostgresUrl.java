@@ -37,15 +37,18 @@ final class PostgresUrl {
           "postgres(?:ql)?://(?:(?<user>[^:/?]*)(?::(?<password>[^/?]*))?@)?"
               + "(?<hosts>[^/?@]+)(?:/(?<database>[^?@]*))?(?:\\?(?<parameters>[^@]*))?");
 
-  /** The parameters that libpq and the JDBC driver name differently. */
-  private static final Map<String, PGProperty> LIBPQ_NAMES =
+  /**
+   * The parameters that libpq and the JDBC driver name differently. These are strings, because an
+   * application may have an older driver that lacks some.
+   */
+  private static final Map<String, String> LIBPQ_NAMES =
       Map.of(
-          "application_name", PGProperty.APPLICATION_NAME,
-          "channel_binding", PGProperty.CHANNEL_BINDING,
-          "connect_timeout", PGProperty.CONNECT_TIMEOUT,
-          "gssencmode", PGProperty.GSS_ENC_MODE,
-          "require_auth", PGProperty.REQUIRE_AUTH,
-          "sslnegotiation", PGProperty.SSL_NEGOTIATION);
+          "application_name", "ApplicationName",
+          "channel_binding", "channelBinding",
+          "connect_timeout", "connectTimeout",
+          "gssencmode", "gssEncMode",
+          "require_auth", "requireAuth",
+          "sslnegotiation", "sslNegotiation");
 
   /**
    * Matches the parameters that ask for what the store does anyway. It connects to the primary,
@@ -121,8 +124,7 @@ final class PostgresUrl {
     String[] pair = parameter.split("=", 2);
     String name = pair[0];
     String value = pair.length == 1 ? "" : URLDecoder.decode(pair[1], UTF_8);
-    PGProperty property =
-        LIBPQ_NAMES.containsKey(name) ? LIBPQ_NAMES.get(name) : PGProperty.forName(name);
+    PGProperty property = PGProperty.forName(LIBPQ_NAMES.getOrDefault(name, name));
     // If the URL uses a wrong parameter separator, the password ends up in another parameter's
     // value, which error messages may quote.
     if (property != PGProperty.PASSWORD && value.contains("password=")) {
