@@ -1298,7 +1298,8 @@ paths:
 
 
         With text/csv, each row is an object keyed by the header. With text/plain, each line is a string, or fills the
-        only required field of an object. The peer that has the handler converts this text by its schema.
+        only required field of an object. The peer that has the handler converts this text by its schema. It refuses a
+        number such as 1.250, whose point may mark thousands, unless the Content-Type has the parameter decimal=point.
 
 
         With application/vnd.grapevine.children, the items may be files of any size. Each item is either a line such as
@@ -2466,7 +2467,7 @@ components:
         callback: null, runAt: null, delay: null, backoff: null, concurrencyKey: null, concurrencyLimit: null,
         after: [], afterAny: [], uniqueKey: null, payloadFrom: null, queuedFor: null, waitsFor: null, waitCause: null, retrying: false,
         error: null, nextAttemptAt: null, retryOf: null, retriedBy: null, parent: null, part: null, children: null,
-        progress: null, attempts: [], bids: [], refusals: [], callbackStatus: null, outcomeOnly: false}
+        progress: null, attempts: [], bids: [], refusals: [], callbackStatus: null, defaulted: [backoff], outcomeOnly: false}
     RetriedJob:
       summary: The new job
       value:
@@ -2479,7 +2480,7 @@ components:
         after: [], afterAny: [], uniqueKey: null, payloadFrom: null, queuedFor: null, waitsFor: null, waitCause: null, retrying: false,
         error: null, nextAttemptAt: null, retryOf: "01a2cf58-4768-701a-a40b-1e419436eef2", retriedBy: null, parent: null,
         part: null, children: null, progress: null, attempts: [], bids: [], refusals: [], callbackStatus: null,
-        outcomeOnly: false}
+        defaulted: [backoff], outcomeOnly: false}
     RetriedJobs:
       summary: One new job
       value:
@@ -2492,7 +2493,7 @@ components:
         after: [], afterAny: [], uniqueKey: null, payloadFrom: null, queuedFor: null, waitsFor: null, waitCause: null, retrying: false,
         error: null, nextAttemptAt: null, retryOf: "01a2cf58-48ed-7562-a40b-1e4093c69b33", retriedBy: null, parent: null,
         part: null, children: null, progress: null, attempts: [], bids: [], refusals: [], callbackStatus: null,
-        outcomeOnly: false}], skipped: [], nextCursor: null}
+        defaulted: [backoff], outcomeOnly: false}], skipped: [], nextCursor: null}
     CancelledJob:
       summary: A cancelled job
       value:
@@ -2505,7 +2506,7 @@ components:
         concurrencyKey: null, concurrencyLimit: null, after: [], afterAny: [], uniqueKey: null, payloadFrom: null,
         queuedFor: null, waitsFor: null, waitCause: null, retrying: false, error: "cancelled by the client", nextAttemptAt: null,
         retryOf: null, retriedBy: null, parent: null, part: null, children: null, progress: null, attempts: [], bids: [],
-        refusals: [], callbackStatus: null, outcomeOnly: false}
+        refusals: [], callbackStatus: null, defaulted: [backoff], outcomeOnly: false}
 
   schemas:
     Activity:
@@ -3015,6 +3016,12 @@ components:
           type: [string, "null"]
           format: uuid
           description: The job whose result is the payload; null for none.
+        defaulted:
+          type: array
+          description: >-
+            The options to leave out when you submit a copy of the job. Their values here are defaults or a worker's
+            declaration, and would have another effect as the copy's own.
+          items: {type: string, x-extensible-enum: [timeout, maxAttempts, delivery, attemptTimeout, backoff]}
         nextAttemptAt:
           type: [string, "null"]
           format: date-time
@@ -3111,7 +3118,7 @@ components:
             only the data of the broadcast outcome; all other fields are null or empty.
       required:
         [after, attemptTimeout, attempts, backoff, bids, callback, callbackStatus, children, concurrencyKey, concurrencyLimit,
-        delivery, error, failure, finishedAt, id, labels, maxAttempts, nextAttemptAt, outcomeOnly, parent,
+        defaulted, delivery, error, failure, finishedAt, id, labels, maxAttempts, nextAttemptAt, outcomeOnly, parent,
         part, priority, progress, queuedFor, refusals, requester, requesterName, requirements, result, retrying,
         retriedBy, retryOf, runAt, status, submittedAt, submitter, timeout, type, waitCause, waitsFor, worker, workerName, workers]
       example:
@@ -3130,7 +3137,7 @@ components:
         end: SUCCEEDED, detail: "", stackTrace: null, codeVersion: null, progress: null, contact: null, silentSince: null}],
         bids: [{attempt: 1, award: 1, worker: "12D3KooWN5A9Nh9WaP8Covr5KB1Y9CuMNtfBBrtNreaiRpMQn2EG", workerName: worker-1,
         score: 0.626, verdict: CHOSEN, freeSlots: 1, load: {running: 0, reserved: 1, slots: 64, cpu: 1.0, memory: 0.36}}],
-        refusals: [], callbackStatus: null, outcomeOnly: false}
+        refusals: [], callbackStatus: null, defaulted: [backoff], outcomeOnly: false}
 
     JobEvent:
       type: object
@@ -3309,7 +3316,7 @@ components:
         contact: null, silentSince: null}], bids: [{attempt: 1, award: 1,
         worker: "12D3KooWN5A9Nh9WaP8Covr5KB1Y9CuMNtfBBrtNreaiRpMQn2EG", workerName: worker-1, score: 0.626, verdict: CHOSEN,
         freeSlots: 1, load: {running: 0, reserved: 1, slots: 64, cpu: 1.0, memory: 0.36}}], refusals: [],
-        callbackStatus: null, outcomeOnly: false}], nextCursor: "01a2cf58-425f-72bb-a40b-1e45c6634f66"}
+        callbackStatus: null, defaulted: [backoff], outcomeOnly: false}], nextCursor: "01a2cf58-425f-72bb-a40b-1e45c6634f66"}
 
     BulkSubmission:
       type: object
@@ -3537,7 +3544,7 @@ components:
         after: [], afterAny: [], uniqueKey: null, payloadFrom: null, queuedFor: null, waitsFor: null, waitCause: null, retrying: false,
         error: "cancelled by the client", nextAttemptAt: null, retryOf: "01a2cf58-4768-701a-a40b-1e419436eef2",
         retriedBy: null, parent: null, part: null, children: null, progress: null, attempts: [], bids: [], refusals: [],
-        callbackStatus: null, outcomeOnly: false}], skipped: [], nextCursor: null}
+        callbackStatus: null, defaulted: [backoff], outcomeOnly: false}], skipped: [], nextCursor: null}
 
     Schedule:
       type: object

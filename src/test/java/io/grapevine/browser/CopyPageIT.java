@@ -10,6 +10,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The button "Edit a copy", in a real browser. */
 class CopyPageIT extends PageFixture {
@@ -76,6 +77,22 @@ class CopyPageIT extends PageFixture {
     assertIsCopy(submitCopy(), id);
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "",
+        "maxAttempts: 3, delivery: 'AT_LEAST_ONCE'",
+        "attemptTimeout: '1m'",
+        "timeout: '365d'"
+      })
+  void copyLeavesToAWorkersDeclarationWhatTheOriginalDoes(String own) {
+    String id = callApi("POST", "jobs", "{type: 'scan', payload: 1, %s}".formatted(own));
+
+    editCopy(id);
+
+    assertIsCopy(submitCopy(), id);
+  }
+
   @Test
   void copyOfADelayedJobIsDueAtTheSameTime() {
     String id = callApi("POST", "jobs", LATER);
@@ -105,7 +122,7 @@ class CopyPageIT extends PageFixture {
             return import(new URL('page/request.js', document.baseURI)).then(async page => {
               const usual = fetch;
               window.fetch = async () => Response.json({components: {schemas: {JobSubmission: {properties: {nice: {}}}}}});
-              const reading = page.optionsOf({id: 'a', nice: 0});
+              const reading = page.optionsOf({id: 'a', nice: 0, defaulted: []});
               window.fetch = usual;
               const options = await reading;
               return page.requestBody('echo', '1', options) + ' ' + page.optionsQuery(options);

@@ -12,15 +12,10 @@ export async function optionsOf(job) {
   const { type, payload, payloadFrom, delay, ...options } = (await getContract()).components.schemas.JobSubmission.properties;
   // Only a schedule may set this label.
   const { schedule, ...labels } = job.labels ?? {};
-  const values = {
-    ...job,
-    labels,
-    // As an option of the copy, the default would override a worker's AT_MOST_ONCE.
-    delivery: job.delivery === 'AT_LEAST_ONCE' ? null : job.delivery,
-    runAt: Date.parse(job.runAt) > now() ? job.runAt : null,
-  };
+  const values = { ...job, labels, runAt: Date.parse(job.runAt) > now() ? job.runAt : null };
   return Object.fromEntries(
     Object.keys(options)
+      .filter(name => !job.defaulted.includes(name))
       .map(name => [name, values[name]])
       .filter(([, value]) => isSet(value)),
   );

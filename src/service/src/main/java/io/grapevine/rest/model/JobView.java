@@ -14,8 +14,10 @@ import io.grapevine.job.FailureCode;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.OptionRules;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Refusal;
@@ -53,6 +55,7 @@ public record JobView(
     @Nullable String worker,
     @Nullable String workerName,
     @JsonUnwrapped @JsonIgnoreProperties({"type", "payload"}) JobSubmission options,
+    List<String> defaulted,
     @Nullable String queuedFor,
     @Nullable String waitsFor,
     WaitReason.@Nullable Cause waitCause,
@@ -167,6 +170,7 @@ public record JobView(
         Views.text(job.worker()),
         Views.workerName(names, job.worker()),
         JobSubmission.of(spec.type(), null, job.currentOptions()),
+        defaulted(spec.options()),
         Views.text(waited(job)),
         wait.map(WaitText.Wait::text).orElse(null),
         wait.map(WaitText.Wait::cause).orElse(null),
@@ -206,6 +210,7 @@ public record JobView(
         Views.text(outcome.worker()),
         Views.name(names, outcome.worker()),
         JobSubmission.of(outcome.type(), null, null),
+        List.of(),
         null,
         null,
         null,
@@ -224,6 +229,24 @@ public record JobView(
         List.of(),
         null,
         true);
+  }
+
+  /**
+   * Names the defaults that would have another effect as a job's own options. They would override a
+   * worker's declaration, and a timeout would replace the default timeout of each attempt.
+   */
+  private static List<String> defaulted(JobOptions accepted) {
+    JobOptions own = OptionRules.withoutDeclarable(accepted);
+    boolean hasDefaultTimeout =
+        JobOptions.MAX_TIMEOUT.equals(accepted.timeout()) && accepted.attemptTimeout() != null;
+    return Stream.of(
+            hasDefaultTimeout ? "timeout" : null,
+            own.maxAttempts() == null ? "maxAttempts" : null,
+            own.namedDelivery() == null ? "delivery" : null,
+            own.attemptTimeout() == null ? "attemptTimeout" : null,
+            own.backoff() == null ? "backoff" : null)
+        .filter(Objects::nonNull)
+        .toList();
   }
 
   /**

@@ -64,6 +64,7 @@ class GetJobTest extends RestTest {
             "afterAny",
             "uniqueKey",
             "payloadFrom",
+            "defaulted",
             "queuedFor",
             "waitsFor",
             "waitCause",
