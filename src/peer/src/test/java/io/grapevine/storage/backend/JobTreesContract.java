@@ -111,7 +111,7 @@ abstract class JobTreesContract {
   private final HandlerCatalog catalog =
       new HandlerCatalog(List.of(new Handler(SPLIT), new Handler(ECHO), new Login()));
   private final List<String> runs = new CopyOnWriteArrayList<>();
-  private final Set<String> failing = ConcurrentHashMap.newKeySet();
+  final Set<String> failing = ConcurrentHashMap.newKeySet();
 
   /** Each login at the site {@code slow} waits for a permit. */
   private final Semaphore slowSite = new Semaphore(0);
@@ -119,7 +119,7 @@ abstract class JobTreesContract {
   private KeyPair identity = KeyPair.generate(new SecureRandom());
   private CoordinationConfig bounds = PeerSettings.coordination();
   private Function<PeerId, Payee> payees = Payee::machine;
-  private Database database;
+  Database database;
   private SqlJobStore store;
   TestPeer peer;
 
@@ -916,7 +916,7 @@ abstract class JobTreesContract {
   }
 
   /** Retries a job once it has failed, and lets all further runs succeed. */
-  private JobId mend(JobId dead, JobOptions changes) throws Retries.NotRetriedException {
+  JobId mend(JobId dead, JobOptions changes) throws Retries.NotRetriedException {
     assertThat(ended(dead).status()).isEqualTo(JobStatus.FAILED);
     failing.clear();
     runs.clear();
@@ -951,7 +951,7 @@ abstract class JobTreesContract {
     return submit(request(SPLIT, list, JobOptions.builder()));
   }
 
-  private JobId batch(String items, JobOptionsBuilder options) {
+  JobId batch(String items, JobOptionsBuilder options) {
     return submit(
         new JobRequest(
             ECHO,
@@ -993,7 +993,7 @@ abstract class JobTreesContract {
     return parent;
   }
 
-  private Outcome ended(JobId id) {
+  Outcome ended(JobId id) {
     await(() -> job(id).status().isFinal());
     return requireNonNull(job(id).outcome());
   }
