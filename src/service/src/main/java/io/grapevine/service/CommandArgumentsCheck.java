@@ -13,8 +13,7 @@ import org.springframework.boot.context.properties.source.IterableConfigurationP
 import org.springframework.core.env.Environment;
 
 /**
- * Detects arguments of configured commands that YAML or Spring would alter before they reach the
- * program.
+ * Detects arguments of configured commands that Spring would alter before they reach the program.
  */
 final class CommandArgumentsCheck {
   private static final ConfigurationPropertyName COMMANDS =
@@ -43,17 +42,10 @@ final class CommandArgumentsCheck {
   }
 
   private static Optional<String> mistakeIn(ConfigurationProperty argument) {
-    if (SHELL_SYNTAX.matcher(argument.getValue().toString()).find()) {
-      return Optional.of(
-          argument.getName()
-              + " has a ${...} that Spring would replace. Write \\${ to leave it to the shell.");
-    }
-    // YAML reads null and ~ as no value, which Spring turns into an empty string.
-    return !argument.getValue().toString().isEmpty()
-        ? Optional.empty()
-        : Optional.of(
+    return SHELL_SYNTAX.matcher(argument.getValue().toString()).find()
+        ? Optional.of(
             argument.getName()
-                + " is empty, or YAML has read it as null. Put it in quotes, or pass an empty"
-                + " argument through sh -c.");
+                + " has a ${...} that Spring would replace. Write \\${ to leave it to the shell.")
+        : Optional.empty();
   }
 }

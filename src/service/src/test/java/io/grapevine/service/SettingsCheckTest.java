@@ -92,14 +92,14 @@ public class SettingsCheckTest {
         "null, in quotes",
         "-9,",
         "'16:9',",
-        "'', in quotes"
+        "'',"
       })
   void argumentOfACommandIsRefusedIfItWouldNotArriveAsItIsWritten(
       String argument, @Nullable String advice) throws IOException {
     String yaml =
         "grapevine.process.commands.convert:\n  arguments: [ffmpeg, %s]".formatted(argument);
 
-    assertThat(mistakesOfYaml(yaml)).matches(advice == null ? "" : "(?s).*" + advice + "[.,].*");
+    assertThat(mistakesOfYaml(yaml)).matches(advice == null ? "" : ".*" + advice + "[.,].*");
   }
 
   @ParameterizedTest
