@@ -29,6 +29,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -224,18 +225,29 @@ class SavedInputIT {
   }
 
   @ParameterizedTest
-  @CsvSource(
-      delimiter = '|',
-      value = {
-        "name,price/Ada,1.250 | true",
-        "name;price/Ada;1.250 | false",
-        "name\tprice/Ada\t1.250 | false"
-      })
-  void pointBeforeThreeDigitsIsADecimalPointOnlyAmongCommas(String rows, boolean isRead) {
-    String answer =
-        post("batches?type=greet", "text/csv", rows.replace('/', '\n').getBytes(UTF_8)).body();
+  @ValueSource(strings = {",", ";", "\t"})
+  void pointBeforeThreeDigitsIsADecimalPointOnlyIfTheUserSaysSo(String separator)
+      throws IOException {
+    Files.writeString(home.resolve("a.csv"), "name,price\nAda,1.250\n".replace(",", separator));
 
-    assertThat(answer).contains(isRead ? "\"price\":1.25" : "1250 or 1.2500");
+    run(1, "map greet --items a.csv");
+
+    assertThat(user.err()).contains("row 2", "thousands", "--decimal-point");
+    assertThat(run(0, "map greet --items a.csv --decimal-point")).contains("\"price\":1.25");
+  }
+
+  @Test
+  void decimalCommaCannotBeDeclared() {
+    assertThat(
+            post("batches?type=greet", "text/csv; decimal=comma", "name\nAda".getBytes(UTF_8))
+                .body())
+        .contains("only have decimal=point");
+  }
+
+  @Test
+  void nulInACellIsRefusedWithItsCause() {
+    assertThat(post("batches?type=greet", "text/csv", "name\nA\0da\n".getBytes(UTF_8)).body())
+        .contains("NUL character");
   }
 
   @Test
@@ -281,11 +293,7 @@ class SavedInputIT {
 
   @Test
   void optionThatIsAddedOnResumeHoldsForTheRepeatedItems() throws IOException {
-    Files.writeString(home.resolve("a.txt"), "Ada\nBob\n");
-    String map = "map greet --items a.txt --save out";
-    broken.add("Bob");
-    run(1, map);
-    broken.clear();
+    String map = mapWithAFailedItem("");
 
     run(0, map + " -o attemptTimeout=7h");
 
@@ -295,6 +303,26 @@ class SavedInputIT {
     assertThat(children.path("items").findValuesAsString("attemptTimeout"))
         .containsOnlyOnce("PT7H");
     assertThat(calls).containsExactlyInAnyOrder("Ada", "Bob", "Bob");
+  }
+
+  @Test
+  void resumeWithoutAnEarlierOptionIsRefused() throws IOException {
+    String map = mapWithAFailedItem(" -o attemptTimeout=7h");
+
+    run(1, map);
+
+    assertThat(user.err()).contains("attemptTimeout=7h", "another value");
+    run(0, map + " -o attemptTimeout=8h");
+  }
+
+  /** Returns the command, without the options of this first run. */
+  private String mapWithAFailedItem(String options) throws IOException {
+    Files.writeString(home.resolve("a.txt"), "Ada\nBob\n");
+    String map = "map greet --items a.txt --save out";
+    broken.add("Bob");
+    run(1, map + options);
+    broken.clear();
+    return map;
   }
 
   @Test

@@ -31,7 +31,11 @@ public final class UserText {
   /** Thrown if bytes are in another encoding. The message is a clause that users can act on. */
   public static final class NotTextException extends IOException {
     NotTextException() {
-      super("the text is not UTF-8; save it with that encoding");
+      this("the text is not UTF-8; save it with that encoding");
+    }
+
+    NotTextException(String clause) {
+      super(clause);
     }
 
     /** Omits the class name, because messages about files quote the exception. */
@@ -64,7 +68,8 @@ public final class UserText {
       throw new NotTextException();
     }
     if (text.indexOf(0) >= 0) {
-      throw new NotTextException();
+      throw new NotTextException(
+          "the text has a NUL character, or is not UTF-8; save it as UTF-8 without one");
     }
     return text;
   }

@@ -15,10 +15,10 @@ public final class ListTypes {
   public static final String TEXT_ITEMS = ITEMS + ";items=text";
 
   /**
-   * A suffix of {@link #TEXT_ITEMS} and of its items' media type, for a table whose columns are
-   * separated by commas. Any other table or list may use points to group digits.
+   * A suffix of {@link #TEXT_ITEMS} and of its items' media type, by which the client states that a
+   * point in a number never groups digits.
    */
-  public static final String COMMAS = ";separator=comma";
+  public static final String DECIMAL_POINT = ";decimal=point";
 
   /**
    * A form of batch that earlier builds stored, whose first line holds members that all items

@@ -3,17 +3,19 @@ package io.grapevine.cli.map;
 import io.grapevine.cli.common.Request;
 import io.grapevine.cli.common.Terminal;
 import io.grapevine.files.UserText;
+import io.grapevine.job.ListTypes;
 import io.grapevine.job.data.Bytes;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The input of {@code map --items}, which the peer parses as the body of a batch. */
-record ItemsFile(Format format, Bytes content) {
+record ItemsFile(Format format, boolean hasDecimalPoint, Bytes content) {
   /** Each format has the name of its usual extension. */
   enum Format {
     CSV("text/csv", "csv|tsv"),
@@ -33,7 +35,9 @@ record ItemsFile(Format format, Bytes content) {
   /**
    * @param name a path, or - for standard input
    */
-  static ItemsFile read(String name, @Nullable Format given, Terminal terminal) throws IOException {
+  static ItemsFile read(
+      String name, @Nullable Format given, boolean hasDecimalPoint, Terminal terminal)
+      throws IOException {
     byte[] content;
     try (InputStream in =
         name.equals("-")
@@ -49,11 +53,10 @@ record ItemsFile(Format format, Bytes content) {
       text = UserText.of(content, null);
     } catch (UserText.NotTextException notText) {
       throw new IOException(
-          "The items are not text in UTF-8. Save them with that encoding, and a spreadsheet as CSV"
-              + " UTF-8.",
-          notText);
+          "In the items, %s. For a spreadsheet, choose CSV UTF-8.".formatted(notText), notText);
     }
-    return new ItemsFile(given == null ? formatOf(name, text) : given, Bytes.wrap(content));
+    return new ItemsFile(
+        given == null ? formatOf(name, text) : given, hasDecimalPoint, Bytes.wrap(content));
   }
 
   private static Format formatOf(String name, String text) throws IOException {
@@ -78,7 +81,15 @@ record ItemsFile(Format format, Bytes content) {
     return Format.TXT;
   }
 
+  /** Everything besides the content that decides how the items are read. */
+  List<String> reading() {
+    return hasDecimalPoint
+        ? List.of(format.name(), ListTypes.DECIMAL_POINT)
+        : List.of(format.name());
+  }
+
   Request request() {
-    return Request.post(format.mediaType, content.array());
+    return Request.post(
+        format.mediaType + (hasDecimalPoint ? ListTypes.DECIMAL_POINT : ""), content.array());
   }
 }

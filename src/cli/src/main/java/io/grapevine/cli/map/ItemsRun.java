@@ -133,13 +133,11 @@ final class ItemsRun {
 
   /** Returns the journal's entry for these items. */
   private Entry plan(MapJournal journal, Path folder) throws IOException {
-    Work work =
-        new Work(
-            Digest.of(items.content().array()).hex(), type.name(), List.of(items.format().name()));
+    Work work = new Work(Digest.of(items.content().array()).hex(), type.name(), items.reading());
     if (journal.all().stream()
         .anyMatch(it -> !it.work().equals(work) && (it.job() != null || !it.written().isEmpty()))) {
       throw new IOException(
-          "%s has the results of other items, or of another work type. Save to another folder."
+          "%s has the results of other items, formats or work types. Save to another folder."
               .formatted(folder));
     }
     return journal
@@ -170,11 +168,23 @@ final class ItemsRun {
         throw refused;
       }
     }
+    requireAllOptionsOf(job);
     List<String> changed = options.stream().filter(it -> !job.options().contains(it)).toList();
     // Outputs exist only if an earlier run has reported the end of this batch.
     id = resume(id, changed, !entry.outputs().isEmpty());
-    List<String> all = changed.isEmpty() ? job.options() : options;
-    return journal.record(withBatch(entry, new OpenJob(job.key(), all, id)));
+    return journal.record(withBatch(entry, new OpenJob(job.key(), options, id)));
+  }
+
+  /** A retry can change an option, but cannot remove it. */
+  private void requireAllOptionsOf(OpenJob job) throws IOException {
+    for (String earlier : job.options()) {
+      String name = earlier.substring(0, earlier.indexOf('=') + 1);
+      if (options.stream().noneMatch(it -> it.startsWith(name))) {
+        throw new IOException(
+            "The batch has the option %s. Repeat it, or give it another value. %s"
+                .formatted(earlier, START_OVER));
+      }
+    }
   }
 
   /**
@@ -186,7 +196,7 @@ final class ItemsRun {
       JsonNode batch = call("/jobs/" + id, Request.GET);
       if (!changed.isEmpty() && !batch.hasNonNull("finishedAt")) {
         throw new IOException(
-            "The batch is still running without %s. Leave that out, or first run: grapevine cancel %s"
+            "The batch is still running without %s. Repeat the earlier command, or first run: grapevine cancel %s"
                 .formatted(String.join(" ", changed), id));
       }
       boolean isRetried = isReported || !changed.isEmpty() || batch.hasNonNull("retriedBy");

@@ -59,6 +59,13 @@ public final class MapCommand extends PeerCommand {
   ItemsFile.@Nullable Format format;
 
   @Option(
+      names = "--decimal-point",
+      description =
+          "Read 1.250 in a table or a list as 1.25. By default it is refused, since the point may"
+              + " mark thousands.")
+  boolean hasDecimalPoint;
+
+  @Option(
       names = "--save",
       paramLabel = "DIR",
       description = "The folder for the results. It is optional with --items.")
@@ -76,7 +83,9 @@ public final class MapCommand extends PeerCommand {
 
   @Override
   public Integer call() throws IOException {
-    if (items == null ? words.isEmpty() || folder == null || format != null : !words.isEmpty()) {
+    if (items == null
+        ? words.isEmpty() || folder == null || format != null || hasDecimalPoint
+        : !words.isEmpty()) {
       terminal.note("Specify either folders or files and --save DIR, or --items FILE.");
       return ExitCode.USAGE;
     }
@@ -84,7 +93,7 @@ public final class MapCommand extends PeerCommand {
   }
 
   private int mapItems(String name) throws IOException {
-    ItemsFile file = ItemsFile.read(name, format, terminal);
+    ItemsFile file = ItemsFile.read(name, format, hasDecimalPoint, terminal);
     var run = new ItemsRun(terminal, peer, requireNonNull(type), options, file);
     boolean hasSucceeded =
         folder == null ? run.print() : run.save(terminal.folder().resolve(folder));

@@ -54,7 +54,7 @@ final class TextPayloads {
 
   /** It allows any white space around the number, because Python's Decimal does. */
   private static final Pattern THOUSANDS =
-      Pattern.compile("(?U)\\s*([+-]?[1-9][0-9]{0,2})\\.([0-9]{3})\\s*");
+      Pattern.compile("(?U)\\s*([+-]?[1-9][0-9]{0,2}\\.[0-9]{3})\\s*");
 
   private final ExpectedValue expected;
 
@@ -111,19 +111,19 @@ final class TextPayloads {
       if (sent.isString() && expected.takesOnlyBytes()) {
         return Content.of("text/plain;charset=utf-8", sent.stringValue().getBytes(UTF_8));
       }
-      boolean hasCommas = payload.mediaType().endsWith(ListTypes.COMMAS);
-      return json(sent.isString() ? ofLine(sent.stringValue()) : ofRow(sent, hasCommas));
+      boolean isDecimal = payload.mediaType().endsWith(ListTypes.DECIMAL_POINT);
+      return json(sent.isString() ? ofLine(sent.stringValue(), isDecimal) : ofRow(sent, isDecimal));
     }
   }
 
-  private JsonNode ofLine(String text) {
+  private JsonNode ofLine(String text, boolean isDecimal) {
     return expected
         .soleField()
-        .<JsonNode>map(name -> ofRow(NODES.objectNode().put(name, text), false))
-        .orElseGet(() -> ofCell(text, expected, "", false));
+        .<JsonNode>map(name -> ofRow(NODES.objectNode().put(name, text), isDecimal))
+        .orElseGet(() -> ofCell(text, expected, "", isDecimal));
   }
 
-  private JsonNode ofRow(JsonNode row, boolean hasCommas) {
+  private JsonNode ofRow(JsonNode row, boolean isDecimal) {
     if (!row.isObject() || !row.valueStream().allMatch(JsonNode::isString)) {
       throw new MismatchException("", "must be a string, or an object of strings");
     }
@@ -134,7 +134,7 @@ final class TextPayloads {
             value.set(
                 name,
                 ofCell(
-                    cell.stringValue(), expected.field(name), FileEntry.placeOf(name), hasCommas)));
+                    cell.stringValue(), expected.field(name), FileEntry.placeOf(name), isDecimal)));
     return value;
   }
 
@@ -162,11 +162,10 @@ final class TextPayloads {
   }
 
   /**
-   * @param hasCommas whether commas separate the columns. Where the decimal mark is a comma,
-   *     spreadsheets use another separator, and a point groups digits
+   * @param isDecimal whether the client has stated that a point never groups digits
    */
   private static JsonNode ofCell(
-      String text, ExpectedValue expected, String pointer, boolean hasCommas) {
+      String text, ExpectedValue expected, String pointer, boolean isDecimal) {
     if (expected.takesOnlyFiles()) {
       throw mismatch(pointer, "a file, as grapevine map sends for each one in a folder", text);
     }
@@ -175,12 +174,11 @@ final class TextPayloads {
       throw mismatch(pointer, "a date such as 2030-01-31 or 2030-01-31T14:30:00", text);
     }
     Matcher grouped = THOUSANDS.matcher(text);
-    if (!hasCommas && grouped.matches() && expected.takes("number")) {
-      throw mismatch(
+    if (!isDecimal && grouped.matches() && expected.takes("number")) {
+      throw new MismatchException(
           pointer,
-          "%1$s%2$s or %1$s.%2$s0, because a point before three digits may mark thousands unless commas separate the columns"
-              .formatted(grouped.group(1), grouped.group(2)),
-          text);
+          "is %s, whose point may mark thousands. If so, remove such points. If not, use --decimal-point, or add ;decimal=point to the Content-Type"
+              .formatted(grouped.group(1)));
     }
     if (expected.takesText()) {
       return NODES.stringNode(text);

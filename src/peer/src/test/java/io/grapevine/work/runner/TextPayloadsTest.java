@@ -96,7 +96,7 @@ class TextPayloadsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"{'type':'number'}", "{'anyOf':[{'type':'number'},{'type':'string'}]}"})
-  void pointThatMayMarkThousandsIsRefusedUnlessCommasSeparateTheColumns(String number) {
+  void pointThatMayMarkThousandsIsRefusedUnlessItIsDeclaredDecimal(String number) {
     String schema = "{'type':'object','properties':{'account':{},'price':%s}}".formatted(number);
     String row = "{'account':'1.250','price':'1.250'}";
 
@@ -104,12 +104,21 @@ class TextPayloadsTest {
         .isInstanceOfSatisfying(
             TextPayloads.MismatchException.class,
             it -> assertThat(it.error().pointer()).isEqualTo("/price"))
-        .hasMessageContaining("1250 or 1.2500");
+        .hasMessageContaining("is 1.250, whose point may mark thousands");
     for (String line : List.of("'1.250'", "' 1.250\u00A0'")) {
-      assertThatThrownBy(() -> convert(number, line)).hasMessageContaining("1250 or 1.2500");
+      assertThatThrownBy(() -> convert(number, line))
+          .hasMessageContaining("is 1.250, whose point may mark thousands");
     }
-    assertThat(text(texts(schema).convert(Content.of(Content.TEXT + ListTypes.COMMAS, json(row)))))
+    assertThat(
+            text(
+                texts(schema)
+                    .convert(Content.of(Content.TEXT + ListTypes.DECIMAL_POINT, json(row)))))
         .matches("\\{'account':'1.250','price':'?1.250'?}");
+    assertThat(
+            text(
+                texts(number)
+                    .convert(Content.of(Content.TEXT + ListTypes.DECIMAL_POINT, json("'1.250'")))))
+        .matches("'?1.250'?");
   }
 
   @Test

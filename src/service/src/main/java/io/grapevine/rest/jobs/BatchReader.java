@@ -13,6 +13,7 @@ import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
+import org.springframework.http.MediaType;
 
 /**
  * Converts the body of a request to the payload of a batch, which has a line of JSON for each item.
@@ -66,7 +67,7 @@ record BatchReader(RequestBinder binder) {
         "line",
         (text, items) -> {
           items.addLines(text, line -> JsonText.quoted(line.strip()));
-          return new Description(null, ListTypes.TEXT_ITEMS);
+          return ofText(upload);
         });
   }
 
@@ -76,9 +77,20 @@ record BatchReader(RequestBinder binder) {
         false,
         "row",
         (text, items) -> {
-          boolean hasCommas = TableReader.read(text, items);
-          return new Description(null, ListTypes.TEXT_ITEMS + (hasCommas ? ListTypes.COMMAS : ""));
+          TableReader.read(text, items);
+          return ofText(upload);
         });
+  }
+
+  private static Description ofText(Upload upload) {
+    String mark = MediaType.valueOf(upload.request().getContentType()).getParameter("decimal");
+    if (mark != null && !mark.equalsIgnoreCase("point")) {
+      throw ProblemException.of(
+          ProblemType.INVALID_BATCH,
+          "The Content-Type can only have decimal=point. Save the numbers with a decimal point.");
+    }
+    return new Description(
+        null, ListTypes.TEXT_ITEMS + (mark == null ? "" : ListTypes.DECIMAL_POINT));
   }
 
   private static Batch read(Upload upload, boolean isJson, String unit, Format format)
@@ -92,13 +104,12 @@ record BatchReader(RequestBinder binder) {
       Description found = format.read(text, items);
       items.requireItems();
       return new Batch(found.type(), Content.of(found.mediaType(), lines.finish()), items);
-    } catch (UserText.NotTextException _) {
+    } catch (UserText.NotTextException notText) {
       throw isJson
           ? JsonBody.notText()
           : ProblemException.of(
               ProblemType.INVALID_BATCH,
-              "The body is not UTF-8. Save it with that encoding, or add its charset to the"
-                  + " Content-Type.");
+              "In the body, %s, or add its charset to the Content-Type.".formatted(notText));
     } finally {
       lines.discard();
     }

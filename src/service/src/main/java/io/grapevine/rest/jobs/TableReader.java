@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.StringJoiner;
 import java.util.regex.Matcher;
@@ -55,24 +54,24 @@ final class TableReader {
   }
 
   /**
-   * Adds the rows, and returns whether commas separate their cells.
+   * Adds the rows.
    *
    * @throws ProblemException if the table is malformed
    */
-  static boolean read(String saved, ItemWriter items) throws IOException {
+  static void read(String saved, ItemWriter items) throws IOException {
     Matcher hint = SEPARATOR_HINT.matcher(saved);
     boolean hasHint = hint.lookingAt();
     String text = hasHint ? saved.substring(hint.end()) : saved;
     List<Character> separators = hasHint ? List.of(hint.group(1).charAt(0)) : SEPARATORS;
     // If the header is a single cell, a separator in a later row shows that it is a title.
-    Optional<Character> separator =
+    char separator =
         Stream.of(1, Integer.MAX_VALUE)
             .flatMap(rows -> separators.stream().filter(it -> splitsAnyOf(text, it, rows)))
-            .findFirst();
-    TableReader table = new TableReader(text, separator.orElse(separators.getLast()));
+            .findFirst()
+            .orElse(separators.getLast());
+    TableReader table = new TableReader(text, separator);
     try {
       table.readRows(items);
-      return separator.equals(Optional.of(','));
     } catch (JacksonException _) {
       throw refusal(
           "Row %s has a quote that is not closed, or text after a closing quote. Within quotes, write a quote twice."

@@ -64,17 +64,6 @@ class TableReaderTest {
         .hasMessageContaining(cause);
   }
 
-  @ParameterizedTest
-  @CsvSource(
-      delimiter = '|',
-      value = {"a,b/1,2 | true", "a;b/1;2 | false", "a/1 | false"})
-  void commasSeparateOnlyATableWithSeveralColumns(String rows, boolean hasCommas)
-      throws IOException {
-    var items = new ItemWriter(new ByteArrayOutputStream(), "row");
-
-    assertThat(TableReader.read(rows.replace('/', '\n'), items)).isEqualTo(hasCommas);
-  }
-
   private static String read(String table) throws IOException {
     var lines = new ByteArrayOutputStream();
     TableReader.read(table, new ItemWriter(lines, "row"));
