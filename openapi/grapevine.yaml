@@ -2467,7 +2467,8 @@ components:
         callback: null, runAt: null, delay: null, backoff: null, concurrencyKey: null, concurrencyLimit: null,
         after: [], afterAny: [], uniqueKey: null, payloadFrom: null, queuedFor: null, waitsFor: null, waitCause: null, retrying: false,
         error: null, nextAttemptAt: null, retryOf: null, retriedBy: null, parent: null, part: null, children: null,
-        progress: null, attempts: [], bids: [], refusals: [], callbackStatus: null, defaulted: [backoff], outcomeOnly: false}
+        progress: null, attempts: [], bids: [], refusals: [], callbackStatus: null, defaulted: [timeout, maxAttempts, delivery, attemptTimeout, backoff],
+        outcomeOnly: false}
     RetriedJob:
       summary: The new job
       value:
@@ -2480,7 +2481,8 @@ components:
         after: [], afterAny: [], uniqueKey: null, payloadFrom: null, queuedFor: null, waitsFor: null, waitCause: null, retrying: false,
         error: null, nextAttemptAt: null, retryOf: "01a2cf58-4768-701a-a40b-1e419436eef2", retriedBy: null, parent: null,
         part: null, children: null, progress: null, attempts: [], bids: [], refusals: [], callbackStatus: null,
-        defaulted: [backoff], outcomeOnly: false}
+        defaulted: [timeout, maxAttempts, delivery, attemptTimeout, backoff],
+        outcomeOnly: false}
     RetriedJobs:
       summary: One new job
       value:
@@ -2493,7 +2495,8 @@ components:
         after: [], afterAny: [], uniqueKey: null, payloadFrom: null, queuedFor: null, waitsFor: null, waitCause: null, retrying: false,
         error: null, nextAttemptAt: null, retryOf: "01a2cf58-48ed-7562-a40b-1e4093c69b33", retriedBy: null, parent: null,
         part: null, children: null, progress: null, attempts: [], bids: [], refusals: [], callbackStatus: null,
-        defaulted: [backoff], outcomeOnly: false}], skipped: [], nextCursor: null}
+        defaulted: [timeout, maxAttempts, delivery, attemptTimeout, backoff],
+        outcomeOnly: false}], skipped: [], nextCursor: null}
     CancelledJob:
       summary: A cancelled job
       value:
@@ -2506,7 +2509,8 @@ components:
         concurrencyKey: null, concurrencyLimit: null, after: [], afterAny: [], uniqueKey: null, payloadFrom: null,
         queuedFor: null, waitsFor: null, waitCause: null, retrying: false, error: "cancelled by the client", nextAttemptAt: null,
         retryOf: null, retriedBy: null, parent: null, part: null, children: null, progress: null, attempts: [], bids: [],
-        refusals: [], callbackStatus: null, defaulted: [backoff], outcomeOnly: false}
+        refusals: [], callbackStatus: null, defaulted: [timeout, maxAttempts, delivery, attemptTimeout, backoff],
+        outcomeOnly: false}
 
   schemas:
     Activity:
@@ -3137,7 +3141,8 @@ components:
         end: SUCCEEDED, detail: "", stackTrace: null, codeVersion: null, progress: null, contact: null, silentSince: null}],
         bids: [{attempt: 1, award: 1, worker: "12D3KooWN5A9Nh9WaP8Covr5KB1Y9CuMNtfBBrtNreaiRpMQn2EG", workerName: worker-1,
         score: 0.626, verdict: CHOSEN, freeSlots: 1, load: {running: 0, reserved: 1, slots: 64, cpu: 1.0, memory: 0.36}}],
-        refusals: [], callbackStatus: null, defaulted: [backoff], outcomeOnly: false}
+        refusals: [], callbackStatus: null, defaulted: [timeout, maxAttempts, delivery, attemptTimeout, backoff],
+        outcomeOnly: false}
 
     JobEvent:
       type: object
@@ -3316,7 +3321,8 @@ components:
         contact: null, silentSince: null}], bids: [{attempt: 1, award: 1,
         worker: "12D3KooWN5A9Nh9WaP8Covr5KB1Y9CuMNtfBBrtNreaiRpMQn2EG", workerName: worker-1, score: 0.626, verdict: CHOSEN,
         freeSlots: 1, load: {running: 0, reserved: 1, slots: 64, cpu: 1.0, memory: 0.36}}], refusals: [],
-        callbackStatus: null, defaulted: [backoff], outcomeOnly: false}], nextCursor: "01a2cf58-425f-72bb-a40b-1e45c6634f66"}
+        callbackStatus: null, defaulted: [timeout, maxAttempts, delivery, attemptTimeout, backoff],
+        outcomeOnly: false}], nextCursor: "01a2cf58-425f-72bb-a40b-1e45c6634f66"}
 
     BulkSubmission:
       type: object
@@ -3544,7 +3550,8 @@ components:
         after: [], afterAny: [], uniqueKey: null, payloadFrom: null, queuedFor: null, waitsFor: null, waitCause: null, retrying: false,
         error: "cancelled by the client", nextAttemptAt: null, retryOf: "01a2cf58-4768-701a-a40b-1e419436eef2",
         retriedBy: null, parent: null, part: null, children: null, progress: null, attempts: [], bids: [], refusals: [],
-        callbackStatus: null, defaulted: [backoff], outcomeOnly: false}], skipped: [], nextCursor: null}
+        callbackStatus: null, defaulted: [timeout, maxAttempts, delivery, attemptTimeout, backoff],
+        outcomeOnly: false}], skipped: [], nextCursor: null}
 
     Schedule:
       type: object

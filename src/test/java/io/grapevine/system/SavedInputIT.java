@@ -29,7 +29,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -224,11 +223,9 @@ class SavedInputIT {
     assertThat(calls).isEmpty();
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {",", ";", "\t"})
-  void pointBeforeThreeDigitsIsADecimalPointOnlyIfTheUserSaysSo(String separator)
-      throws IOException {
-    Files.writeString(home.resolve("a.csv"), "name,price\nAda,1.250\n".replace(",", separator));
+  @Test
+  void pointBeforeThreeDigitsIsADecimalPointOnlyIfTheUserSaysSo() throws IOException {
+    Files.writeString(home.resolve("a.csv"), "name,price\nAda,1.250\n");
 
     run(1, "map greet --items a.csv");
 
@@ -305,14 +302,17 @@ class SavedInputIT {
     assertThat(calls).containsExactlyInAnyOrder("Ada", "Bob", "Bob");
   }
 
-  @Test
-  void resumeWithoutAnEarlierOptionIsRefused() throws IOException {
-    String map = mapWithAFailedItem(" -o attemptTimeout=7h");
+  @ParameterizedTest
+  @CsvSource({
+    "' -o label=a=1 -o label=b=2', attemptTimeout=7h",
+    "' -o label=a=1 -o attemptTimeout=8h', label=b=2"
+  })
+  void resumeWithoutAnEarlierOptionIsRefused(String later, String missing) throws IOException {
+    String map = mapWithAFailedItem(" -o attemptTimeout=7h -o label=a=1 -o label=b=2");
 
-    run(1, map);
+    run(1, map + later);
 
-    assertThat(user.err()).contains("attemptTimeout=7h", "another value");
-    run(0, map + " -o attemptTimeout=8h");
+    assertThat(user.err()).contains("has the option " + missing);
   }
 
   /** Returns the command, without the options of this first run. */

@@ -2,10 +2,8 @@ package io.grapevine.service;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
@@ -35,17 +33,15 @@ final class CommandArgumentsCheck {
         names.stream()
             .filter(it -> COMMANDS.isAncestorOf(it) && it.toString().contains(".arguments"))
             .flatMap(it -> Stream.ofNullable(source.getConfigurationProperty(it)))
-            .forEach(it -> mistakeIn(it).ifPresent(mistakes::add));
+            .filter(it -> SHELL_SYNTAX.matcher(it.getValue().toString()).find())
+            .map(
+                it ->
+                    it.getName()
+                        + " has a ${...} that Spring would replace. Write \\${ to leave it to the"
+                        + " shell.")
+            .forEach(mistakes::add);
       }
     }
     return mistakes;
-  }
-
-  private static Optional<String> mistakeIn(ConfigurationProperty argument) {
-    return SHELL_SYNTAX.matcher(argument.getValue().toString()).find()
-        ? Optional.of(
-            argument.getName()
-                + " has a ${...} that Spring would replace. Write \\${ to leave it to the shell.")
-        : Optional.empty();
   }
 }

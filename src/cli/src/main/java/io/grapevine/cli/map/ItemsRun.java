@@ -175,14 +175,14 @@ final class ItemsRun {
     return journal.record(withBatch(entry, new OpenJob(job.key(), options, id)));
   }
 
-  /** A retry can change an option, but cannot remove it. */
+  /** A retry cannot remove an option, and can change only these four. */
   private void requireAllOptionsOf(OpenJob job) throws IOException {
     for (String earlier : job.options()) {
       String name = earlier.substring(0, earlier.indexOf('=') + 1);
-      if (options.stream().noneMatch(it -> it.startsWith(name))) {
+      boolean mayChange = name.matches("(timeout|attemptTimeout|maxAttempts|backoff)=");
+      if (options.stream().noneMatch(it -> mayChange ? it.startsWith(name) : it.equals(earlier))) {
         throw new IOException(
-            "The batch has the option %s. Repeat it, or give it another value. %s"
-                .formatted(earlier, START_OVER));
+            "The batch has the option %s. Repeat it. %s".formatted(earlier, START_OVER));
       }
     }
   }

@@ -15,7 +15,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 class TextPayloadsTest {
   private static final String ORDER =
@@ -95,8 +94,14 @@ class TextPayloadsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"{'type':'number'}", "{'anyOf':[{'type':'number'},{'type':'string'}]}"})
-  void pointThatMayMarkThousandsIsRefusedUnlessItIsDeclaredDecimal(String number) {
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      value = {
+        "{'type':'number'} | 1.250",
+        "{'anyOf':[{'type':'number'},{'type':'string'}]} | '1.250'"
+      })
+  void pointThatMayMarkThousandsIsRefusedUnlessItIsDeclaredDecimal(String number, String value) {
     String schema = "{'type':'object','properties':{'account':{},'price':%s}}".formatted(number);
     String row = "{'account':'1.250','price':'1.250'}";
 
@@ -113,12 +118,12 @@ class TextPayloadsTest {
             text(
                 texts(schema)
                     .convert(Content.of(Content.TEXT + ListTypes.DECIMAL_POINT, json(row)))))
-        .matches("\\{'account':'1.250','price':'?1.250'?}");
+        .isEqualTo("{'account':'1.250','price':%s}".formatted(value));
     assertThat(
             text(
                 texts(number)
                     .convert(Content.of(Content.TEXT + ListTypes.DECIMAL_POINT, json("'1.250'")))))
-        .matches("'?1.250'?");
+        .isEqualTo(value);
   }
 
   @Test

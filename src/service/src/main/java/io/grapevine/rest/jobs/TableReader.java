@@ -105,15 +105,15 @@ final class TableReader {
       StringJoiner item = new StringJoiner(",", "{", "}");
       for (int column = 0; column < Math.max(header.size(), cells.size()); column++) {
         String name = column < header.size() ? header.get(column) : "";
-        String cell = column < cells.size() ? cells.get(column) : null;
-        if (column >= header.size() || (name.isEmpty() && cell != null && !cell.isEmpty())) {
+        String cell = column < cells.size() ? cells.get(column) : "";
+        if (column >= header.size() || (name.isEmpty() && !cell.isEmpty())) {
           throw mismatch("a cell in column %s, which has no name".formatted(column + 1), headerRow);
         }
-        if (cell == null && !name.isEmpty()) {
+        if (column >= cells.size() && !name.isEmpty()) {
           throw mismatch(
               "no cell for column %s, which has a name".formatted(column + 1), headerRow);
         }
-        if (cell != null && !cell.isEmpty()) {
+        if (!cell.isEmpty()) {
           item.add(JsonText.quoted(name) + ":" + JsonText.quoted(cell));
         }
       }
