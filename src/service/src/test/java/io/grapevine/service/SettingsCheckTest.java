@@ -103,6 +103,16 @@ public class SettingsCheckTest {
   }
 
   @ParameterizedTest
+  @ValueSource(strings = {"", " #ff0000"})
+  void argumentThatYamlReadsAsNothingIsRefused(String typed) throws IOException {
+    String yaml =
+        "grapevine.process.commands.convert.arguments:\n  - ffmpeg\n  -%s\n  - a\n"
+            .formatted(typed);
+
+    assertThat(mistakesOfYaml(yaml)).contains("arguments[1]", "in quotes");
+  }
+
+  @ParameterizedTest
   @CsvSource(
       quoteCharacter = '`',
       value = {

@@ -137,7 +137,7 @@ final class ItemsRun {
     if (journal.all().stream()
         .anyMatch(it -> !it.work().equals(work) && (it.job() != null || !it.written().isEmpty()))) {
       throw new IOException(
-          "%s has the results of other items, formats or work types. Save to another folder."
+          "%s has the results of other items, of another --format or --decimal-point, or of another work type. Save to another folder."
               .formatted(folder));
     }
     return journal

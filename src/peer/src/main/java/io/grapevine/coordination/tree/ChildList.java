@@ -188,14 +188,23 @@ public final class ChildList {
 
   private byte[] readLine() throws IOException {
     ByteArrayOutputStream line = new ByteArrayOutputStream();
-    for (int next = in.read(); next >= 0; next = in.read()) {
-      offset++;
-      if (next == '\n' && line.size() > 0) {
-        break;
+    byte[] block = new byte[256];
+    for (boolean isWhole = false; !isWhole; ) {
+      in.mark(block.length);
+      int count = in.readNBytes(block, 0, block.length);
+      int used = 0;
+      int kept = 0;
+      while (used < count && !isWhole) {
+        byte next = block[used++];
+        isWhole = next == '\n' && line.size() + kept > 0;
+        if (next != '\n' && next != '\r') {
+          block[kept++] = next;
+        }
       }
-      if (next != '\n' && next != '\r') {
-        line.write(next);
-      }
+      in.reset();
+      skip(used);
+      line.write(block, 0, kept);
+      isWhole |= count == 0;
       if (line.size() > MAX_LINE_SIZE) {
         throw new MalformedListException("has more than " + MAX_ITEM_SIZE + " bytes on one line");
       }

@@ -3,20 +3,58 @@ package io.grapevine.work.runner;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 
 /**
- * What a JSON Schema expects at one place, with its references and unions resolved.
- *
- * @param document the whole schema, which references point into
- * @param options the schemas of which a value must match one
+ * What a JSON Schema expects at one place, with its references and unions resolved. What each cell
+ * of a table asks is worked out only once. Thread-safe.
  */
-record ExpectedValue(JsonNode document, List<JsonNode> options) {
+final class ExpectedValue {
   private static final Set<String> FILE_FORMATS =
       Set.of("binary", "path", "file-path", "directory-path");
+
+  /** The whole schema, which references point into. */
+  private final JsonNode document;
+
+  /** The schemas of which a value must match one. */
+  private final List<JsonNode> options;
+
+  private final Set<String> types;
+  private final boolean takesText;
+  private final boolean takesOnlyFiles;
+  private final boolean takesOnlyDates;
+  private final Optional<JsonNode> object;
+
+  /** It has only the names in the schema, so users' columns cannot make it grow. */
+  private final Map<String, ExpectedValue> fields = new ConcurrentHashMap<>();
+
+  private ExpectedValue(JsonNode document, List<JsonNode> options) {
+    this.document = document;
+    this.options = options;
+    types = options.stream().flatMap(ExpectedValue::typesOf).collect(Collectors.toSet());
+    takesText =
+        takes("string")
+            || options.isEmpty()
+            || options.stream().anyMatch(it -> typesOf(it).findAny().isEmpty());
+    takesOnlyFiles =
+        options.stream().anyMatch(ExpectedValue::isFile)
+            && options.stream().allMatch(it -> isFile(it) || typesOf(it).anyMatch("null"::equals));
+    takesOnlyDates =
+        takes("string")
+            && ofType("string")
+                .allMatch(it -> it.path("format").stringValue("").matches("date(-time)?"));
+    object = ofType("object").findAny().filter(_ -> ofType("object").count() == 1 && !takesText);
+  }
+
+  private Stream<JsonNode> ofType(String type) {
+    return options.stream().filter(it -> typesOf(it).anyMatch(type::equals));
+  }
 
   static ExpectedValue of(JsonNode document) {
     return at(document, Stream.of(document));
@@ -47,14 +85,12 @@ record ExpectedValue(JsonNode document, List<JsonNode> options) {
 
   /** Whether the schema names this JSON type, such as {@code integer}. */
   boolean takes(String type) {
-    return options.stream().flatMap(ExpectedValue::typesOf).anyMatch(type::equals);
+    return types.contains(type);
   }
 
   /** Whether a string is valid, because the schema asks for one or names no type. */
   boolean takesText() {
-    return takes("string")
-        || options.isEmpty()
-        || options.stream().anyMatch(it -> typesOf(it).findAny().isEmpty());
+    return takesText;
   }
 
   /** Whether the schema asks for a string that does not stand for a file, and for nothing else. */
@@ -78,8 +114,7 @@ record ExpectedValue(JsonNode document, List<JsonNode> options) {
   }
 
   boolean takesOnlyFiles() {
-    return options.stream().anyMatch(ExpectedValue::isFile)
-        && options.stream().allMatch(it -> isFile(it) || typesOf(it).anyMatch("null"::equals));
+    return takesOnlyFiles;
   }
 
   private static boolean isFile(JsonNode schema) {
@@ -88,10 +123,7 @@ record ExpectedValue(JsonNode document, List<JsonNode> options) {
 
   /** Whether every string must be a date, with or without a time. */
   boolean takesOnlyDates() {
-    return takes("string")
-        && options.stream()
-            .filter(it -> typesOf(it).anyMatch("string"::equals))
-            .allMatch(it -> it.path("format").stringValue("").matches("date(-time)?"));
+    return takesOnlyDates;
   }
 
   /** A schema without a type has that of its constants, or of a default such as 3 or true. */
@@ -115,6 +147,12 @@ record ExpectedValue(JsonNode document, List<JsonNode> options) {
     if (!takes("object") && options.stream().noneMatch(it -> it.has("properties"))) {
       return this;
     }
+    return options.stream().anyMatch(it -> it.path("properties").has(name))
+        ? fields.computeIfAbsent(name, this::findField)
+        : findField(name);
+  }
+
+  private ExpectedValue findField(String name) {
     return at(
         document,
         options.stream()
@@ -124,9 +162,7 @@ record ExpectedValue(JsonNode document, List<JsonNode> options) {
 
   /** The schema of the object, if the value must be an object of exactly one kind. */
   Optional<JsonNode> object() {
-    List<JsonNode> objects =
-        options.stream().filter(it -> typesOf(it).anyMatch("object"::equals)).toList();
-    return objects.size() == 1 && !takesText() ? Optional.of(objects.getFirst()) : Optional.empty();
+    return object;
   }
 
   /** The only required field of the object, or else its only field. */

@@ -54,7 +54,7 @@ final class TextPayloads {
 
   /** It allows any white space around the number, because Python's Decimal does. */
   private static final Pattern THOUSANDS =
-      Pattern.compile("(?U)\\s*([+-]?[1-9][0-9]{0,2}\\.[0-9]{3})\\s*");
+      Pattern.compile("(?U)\\s*([+-]?(?!0\\.)[0-9]{1,3}\\.[0-9]{3})\\s*");
 
   private final ExpectedValue expected;
 

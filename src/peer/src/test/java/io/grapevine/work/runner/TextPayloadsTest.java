@@ -110,6 +110,8 @@ class TextPayloadsTest {
             TextPayloads.MismatchException.class,
             it -> assertThat(it.error().pointer()).isEqualTo("/price"))
         .hasMessageContaining("is 1.250, whose point may mark thousands");
+    assertThatThrownBy(() -> convert(number, "'-01.250'")).hasMessageContaining("thousands");
+    assertThat(convert(number, "'0.250'")).contains("0.25");
     for (String line : List.of("'1.250'", "' 1.250\u00A0'")) {
       assertThatThrownBy(() -> convert(number, line))
           .hasMessageContaining("is 1.250, whose point may mark thousands");

@@ -84,7 +84,7 @@ record BatchReader(RequestBinder binder) {
 
   private static Description ofText(Upload upload) {
     String mark = MediaType.valueOf(upload.request().getContentType()).getParameter("decimal");
-    if (mark != null && !mark.equalsIgnoreCase("point")) {
+    if (mark != null && !mark.matches("(?i)point|\"point\"")) {
       throw ProblemException.of(
           ProblemType.INVALID_BATCH,
           "The Content-Type can only have decimal=point. Save the numbers with a decimal point.");

@@ -73,8 +73,13 @@ final class TypedText {
     for (int step = 0; step < path.size(); step++) {
       String typed = path.get(step).getValue();
       boolean isValue = step == path.size() - 1;
-      if (CONVERTED.contains(path.get(step).getTag())
-          && !(isValue ? typed.equals(value) : name.contains("[" + typed + "]"))) {
+      Tag tag = path.get(step).getTag();
+      // A list's element that is left blank, or is only a comment such as #ff0000, is not "".
+      boolean isBlankElement = tag.equals(Tag.NULL) && name.matches(".*\\[[0-9]+]");
+      if (CONVERTED.contains(tag)
+          && !(isValue
+              ? typed.equals(value) && !isBlankElement
+              : name.contains("[" + typed + "]"))) {
         return Optional.of(
             isValue
                 ? name + " takes text, which YAML would change. Put it in quotes."
