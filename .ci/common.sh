@@ -84,7 +84,7 @@ install_programs() {
 # The tests of callbacks, of the web UI and of the set-up look for these libraries in target/python.
 prepare_python-libraries() {
   needs_pip || return
-  python3 -m pip install -q --upgrade --target target/python httpx==0.29.0 pydantic==2.14.4 tqdm==4.70.2 watchfiles==1.3.0 standardwebhooks==1.4.2 uv==0.14.1
+  python3 -m pip install -q --upgrade --target target/python httpx==0.29.0 pydantic==2.14.4 tqdm==4.70.2 standardwebhooks==1.4.2 uv==0.14.1
 }
 
 # The system tests are a pytest project: src/test/system/README.md. Further arguments go to pip.

@@ -8,8 +8,7 @@ import io
 import signal
 import sys
 
-from grapevine._messages import KILL_SECONDS
-
+KILL_SECONDS = 5  # The worker kills a slot that takes longer.
 THREAD_SECONDS = 2
 _BUFFERED = io.TextIOWrapper, io.BufferedIOBase
 

@@ -24,6 +24,9 @@ from grapevine._signature import Signature
 # The environment variable by which a process knows that it descends from a slot, however it was started.
 SLOT_PID = "_GRAPEVINE_SLOT_PID"
 
+Finish = Callable[[Awaitable[Any]], Awaitable[Any]]
+"""Runs what an async task has returned. It blocks instead of suspending unless jobs share an event loop."""
+
 hooks: list[Callable[[], Any]] = []
 
 
@@ -46,19 +49,22 @@ class RunningJob:
 
     In a child process of a worker's task, such as one of a process pool, each attribute raises `RuntimeError`
     and progress is ignored. Such a process either knows no job, or keeps the one during which it was forked.
+    The same holds outside the coroutines of jobs that share a process. In a call that several jobs share,
+    `id` is empty and progress is ignored.
     """
 
     def __init__(self) -> None:
-        # Jobs overlap only under `testing.inline`. A new thread has no context, so it sees the latest job.
         self._own: ContextVar[Call] = ContextVar("job")
         self._folder: ContextVar[Path | None] = ContextVar("folder", default=None)
         self._calls: list[Call] = []
         self._pid = 0  # The process that made these calls. A forked child inherits them.
-        self._progress: tuple[int, str] | None = None
+        self._is_shared = False
 
     @property
     def _call(self) -> Call | None:
-        return self._own.get(next(reversed(self._calls), None)) if self._pid == os.getpid() else None
+        # A new thread has no context, so it sees the latest job, unless that could be another one.
+        latest = None if self._is_shared else next(reversed(self._calls), None)
+        return self._own.get(latest) if self._pid == os.getpid() else None
 
     def _call_for(self, attribute: str) -> Call | None:
         """Returns the current call, and refuses where the defaults of a direct call would be wrong."""
@@ -66,6 +72,11 @@ class RunningJob:
             raise RuntimeError(
                 f"job.{attribute} is not available in a child process. Read it in the task, and pass it as an"
                 " argument."
+            )
+        if not self._call and self._is_shared:
+            raise RuntimeError(
+                f"job.{attribute} is not available here, because several jobs share this process. Start"
+                " threads with asyncio.to_thread, which passes the job on."
             )
         return self._call
 
@@ -75,7 +86,7 @@ class RunningJob:
 
     @contextlib.contextmanager
     def _enter(self, call: Call) -> Iterator[None]:
-        token, self._progress = self._own.set(call), None
+        token = self._own.set(call)
         self._calls.append(call)
         self._pid = os.getpid()
         try:
@@ -119,7 +130,10 @@ class RunningJob:
 
         Outside a job it is a temporary folder that lasts until the process ends.
         """
-        return call.folder if (call := self._call_for("folder")) else self._download_folder()
+        if not (call := self._call_for("folder")):
+            return self._download_folder()
+        call.folder.mkdir(0o700, parents=True, exist_ok=True)
+        return call.folder
 
     def progress(self, percent: float, message: str | None = "") -> None:
         """Reports progress from 0 to 100. It is cheap, because only the latest report is sent.
@@ -131,7 +145,8 @@ class RunningJob:
             number = int(min(max(float(percent), 0), 100))
         with contextlib.suppress(Exception):
             text = "" if message is None else str(message)[:200]
-        self._progress = number, text
+        if call := self._call:
+            call.progress = number, text
 
 
 @functools.cache
@@ -148,10 +163,15 @@ class UnsendableResult(Exception):
     """The result cannot be encoded. The function has already done its work, so the job is not retried."""
 
 
-def run(signature: Signature, call: Call, finish: Callable[[Awaitable[Any]], Any]) -> Body | Failure:
-    """Runs a call and returns its result or failure. `finish` runs a coroutine to completion."""
-    outcome = _run_within_hooks(signature, call, finish)
-    if isinstance(outcome, Body):  # This follows the hooks, because one of them may close a file.
+async def run(signature: Signature, call: Call, finish: Finish) -> Body | Failure:
+    """Runs a call and returns its result or failure."""
+    bind = functools.partial(signature.call, call.payload, call.folder)
+    return checked(await within_hooks(call, bind, finish, lambda it: result_of(it, signature, call.fan_outs)))
+
+
+def checked(outcome: Body | Failure) -> Body | Failure:
+    """Refuses a file that is still being written. This follows the hooks, because one may close it."""
+    if isinstance(outcome, Body):
         paths = {it for file in outcome.all_files().values() for it in file.pieces if isinstance(it, Path)}
         if path := next(being_written(paths), None):
             advice = "close it, or wait for the program that writes it"
@@ -159,9 +179,10 @@ def run(signature: Signature, call: Call, finish: Callable[[Awaitable[Any]], Any
     return outcome
 
 
-def _run_within_hooks(
-    signature: Signature, call: Call, finish: Callable[[Awaitable[Any]], Any]
-) -> Body | Failure:
+async def within_hooks[T](
+    call: Call, bind: Callable[[], Callable[[], Any]], finish: Finish, encode: Callable[[Any], T]
+) -> T | Failure:
+    """Binds a task to its arguments, calls it, and encodes what it returns."""
     failure = None
     try:
         with job._enter(call), contextlib.ExitStack() as stack:
@@ -169,9 +190,9 @@ def _run_within_hooks(
                 stack.enter_context(hook())
             function = None
             try:
-                function = signature.call(call.payload, call.folder)
+                function = bind()
                 value = returning_at_exit(function)
-                return _result(finish(value) if inspect.isawaitable(value) else value, signature, call)
+                return encode(await finish(value) if inspect.isawaitable(value) else value)
             except BaseException as error:
                 failure = failure_of(error, has_started=function is not None)
                 raise
@@ -202,9 +223,9 @@ def _ignoring_successful_exit() -> Iterator[None]:
             raise
 
 
-def _result(value: Any, signature: Signature, call: Call) -> Body:
+def result_of(value: Any, signature: Signature, fan_outs: list[tuple[Body, Callable[[], None]]]) -> Body:
     try:
-        for children, check_files in call.fan_outs:
+        for children, check_files in fan_outs:
             if children is not value:
                 raise ValueError(
                     "the value of fan_out must be returned unchanged, or its children never run. To call"
@@ -226,7 +247,8 @@ def failure_of(error: BaseException, has_started: bool = True) -> Failure:
     if not has_started and isinstance(error, OSError) and error.errno in (errno.ENOSPC, errno.EDQUOT):
         return Failure(f"the payload cannot be unpacked: {error}", cause=Cause.NOT_STARTED)
     summary = f"{type(error).__name__}: {error}".removesuffix(": ")
-    return Failure(summary, trace_of(error), Cause.BAD_INPUT if isinstance(error, BadInput) else Cause.ERROR)
+    cause = Cause.BAD_INPUT if isinstance(error, BadInput) else Cause.EXCEPTION
+    return Failure(summary, trace_of(error), cause)
 
 
 def trace_of(error: BaseException) -> str:

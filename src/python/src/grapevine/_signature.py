@@ -9,14 +9,16 @@ the first argument.
 """
 
 import contextlib
+import functools
 import inspect
 import json
+import operator
 from annotationlib import Format
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Sequence
 from inspect import Parameter
 from pathlib import Path
 from types import SimpleNamespace
-from typing import Any, Optional, get_type_hints
+from typing import Any, Optional, Union, get_args, get_origin, get_type_hints
 
 from pydantic import PydanticUserError, TypeAdapter
 
@@ -31,8 +33,10 @@ _UNDEFINED = NameError, AttributeError, ImportError
 
 
 class Signature:
-    def __init__(self, function: Callable[..., Any]) -> None:
-        self._function = function
+    """If the function `takes_lists`, this is the signature of one job, which has one element of each list."""
+
+    def __init__(self, function: Callable[..., Any], takes_lists: bool = False) -> None:
+        self.function, self._takes_lists = function, takes_lists
         # An annotation may name a class that is imported only for type checkers.
         self._signature = inspect.signature(function, annotation_format=Format.FORWARDREF)
         self._decoders: dict[str, Decoder] = {}
@@ -49,14 +53,17 @@ class Signature:
         self.result = Decoder(Any)
         # Some return types, such as a NumPy array, have no schema. The caller then gets plain JSON.
         with contextlib.suppress(*_UNDEFINED, PydanticUserError):
-            self.result = Decoder(self._resolve(self._signature.return_annotation))
+            returned = self._resolve(self._signature.return_annotation)
+            self.result = Decoder(_without_errors(_element_of(returned) or Any) if takes_lists else returned)
 
     def _decoder_of(self, parameter: Parameter) -> Decoder:
-        where = f"The parameter {parameter.name} of the task {self._function.__name__}"
+        where = f"The parameter {parameter.name} of the task {self.function.__name__}"
         if parameter.kind is Parameter.VAR_POSITIONAL:
             raise TypeError(f"{where} is variadic, but arguments are sent by name. Use a list.")
         try:
             annotation = self._resolve(parameter.annotation)
+            if self._takes_lists and not (annotation := _element_of(annotation)):
+                raise TypeError(f"{where} must be a list, such as list[str], since it has max_batch_size.")
             return Decoder(Optional[annotation] if parameter.default is None else annotation)  # noqa: UP045
         except _UNDEFINED as error:
             raise TypeError(f"{where} has an undefined type. Import it at run time. ({error})") from None
@@ -68,7 +75,7 @@ class Signature:
 
     def _resolve(self, annotation: Any) -> Any:
         holder = SimpleNamespace(__annotations__={"it": Any if annotation is Parameter.empty else annotation})
-        function = inspect.unwrap(self._function)
+        function = inspect.unwrap(self.function)
         generics = {it.__name__: it for it in getattr(function, "__type_params__", ())}
         return get_type_hints(holder, function.__globals__, generics, include_extras=True)["it"]
 
@@ -133,7 +140,7 @@ class Signature:
         """Encodes the arguments after the first. If there are any, also returns the first one's name."""
         first = self._signature.parameters.get(self._first)
         if not first or first.kind is first.KEYWORD_ONLY:
-            raise TypeError(f"The task {self._function.__name__} needs a first parameter for the results.")
+            raise TypeError(f"The task {self.function.__name__} needs a first parameter for the results.")
         named = self._named(None, *args, **kwargs)
         del named[self._first]
         return self._encode(named), self._first if named else None
@@ -174,7 +181,26 @@ class Signature:
             for it in parameters
             if it.kind is not it.KEYWORD_ONLY and it.name in self._decoders
         ]
-        return lambda: self._function(*leading, **named)
+        return lambda: self.call_for_one(*leading, **named)
+
+    def argument(self, payload: Body, folder: Path) -> Any:
+        """Returns one job's element for a function that takes lists. Raises `Mismatch`."""
+        return self._arguments(payload, Layout(folder))[self._first]
+
+    def call_for_one(self, /, *args: Any, **kwargs: Any) -> Any:
+        """Calls the function with the arguments of one job."""
+        if not self._takes_lists:
+            return self.function(*args, **kwargs)
+
+        def only(value: Any) -> Any:
+            if isinstance(element := elements_of(value, 1)[0], Exception):
+                raise element
+            return element
+
+        async def awaiting(value: Any) -> Any:
+            return only(await value)
+
+        return awaiting(value) if inspect.isawaitable(value := self.function(list(args))) else only(value)
 
     def _arguments(self, payload: Body, layout: Layout) -> dict[str, Any]:
         first, is_json = self._decoders.get(self._first), not payload.is_form
@@ -266,3 +292,26 @@ def _accepts(decoder: Decoder, value: Any, is_json: bool) -> bool:
     except Mismatch:
         return False
     return True
+
+
+def elements_of(value: Any, count: int) -> Sequence[Any]:
+    """Checks what a function that takes lists has returned. An array or a tensor counts as its rows."""
+    elements = value.tolist() if hasattr(value, "tolist") else value
+    if not isinstance(elements, list | tuple):
+        raise TypeError(f"A task with max_batch_size must return a list, not {type(value).__name__}.")
+    if len(elements) != count:
+        raise ValueError(f"The task has returned {len(elements)} results for a list of {count}.")
+    return elements
+
+
+def _element_of(annotation: Any) -> Any:
+    """Returns the type of a list's elements, or None if this is not the type of a list."""
+    if get_origin(annotation) in (list, Sequence, Iterable):
+        return next(iter(get_args(annotation)), Any)
+    return Any if annotation in (Any, list, Sequence, Iterable) else None
+
+
+def _without_errors(annotation: Any) -> Any:
+    members = get_args(annotation) if isinstance(annotation, Union) else [annotation]  # type: ignore[arg-type]
+    values = [it for it in members if not (isinstance(it, type) and issubclass(it, Exception))]
+    return functools.reduce(operator.or_, values) if values else Any

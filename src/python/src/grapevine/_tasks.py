@@ -6,7 +6,8 @@ import functools
 import inspect
 import os
 import re
-from collections.abc import Callable, Coroutine, Iterable
+from annotationlib import Format
+from collections.abc import Callable, Coroutine, Iterable, Sequence
 from typing import Any, Concatenate, Protocol, Unpack, cast, overload
 
 from grapevine._async_client import AsyncClient, AsyncJob
@@ -33,12 +34,16 @@ class Task[**P, Returned, R]:
         name: str,
         concurrency: int | None,
         keep_slot: bool,
+        jobs_per_slot: int,
+        max_batch_size: int | None,
+        gpus: float,
         options: Options,
     ) -> None:
         functools.update_wrapper(self, function)
         self.function, self.name, self.concurrency, self.keep_slot = function, name, concurrency, keep_slot
+        self.jobs_per_slot, self.max_batch_size, self.gpus = jobs_per_slot, max_batch_size, gpus
         # Annotations may refer to classes defined later in the module, so they are resolved on first use.
-        self._signature = functools.cache(lambda: Signature(function))
+        self._signature = functools.cache(lambda: Signature(function, takes_lists=bool(max_batch_size)))
         self._options = _checked(options)
         self._client: Client | AsyncClient | None = None
         self._key: str | None = None
@@ -100,6 +105,32 @@ class Task[**P, Returned, R]:
         return await client._submit(self.name, payload, self._key, self._options, self._signature().result)
 
 
+class BatchTask[T, Returned, R](Task[[T], Returned, R]):
+    """A task with `max_batch_size`. A direct call takes a list, and a job has one element."""
+
+    def __call__(self, items: list[T], /) -> Returned:  # type: ignore[override]
+        return cast(Callable[[list[T]], Returned], self.function)(items)
+
+
+def _check_sharing(task: Task[..., Any, Any]) -> None:
+    if task.jobs_per_slot > 1 and not inspect.iscoroutinefunction(task.function):
+        raise TypeError(f"The task {task.name} must be async, since it has jobs_per_slot.")
+    if not task.max_batch_size:
+        return
+    match list(inspect.signature(task.function, annotation_format=Format.FORWARDREF).parameters.values()):
+        case [only] if only.kind <= only.POSITIONAL_OR_KEYWORD and only.default is only.empty:
+            pass
+        case _:
+            raise TypeError(f"The task {task.name} must take just one list, since it has max_batch_size.")
+    if task.jobs_per_slot > 1:
+        raise ValueError(f"The task {task.name} cannot have both jobs_per_slot and max_batch_size.")
+    if task._options.get("max_attempts") == 1 or task._options.get("delivery") == "AT_MOST_ONCE":
+        raise ValueError(
+            f"The task {task.name} has max_batch_size, so it must allow a second attempt. A job could"
+            " otherwise fail because of another one in its call."
+        )
+
+
 def _checked(options: Options) -> dict[str, Any]:
     if unknown := options.keys() - Options.__annotations__:
         raise TypeError(
@@ -131,6 +162,19 @@ class _Decorator(Protocol):
     def __call__[**P, R](self, function: Callable[P, R], /) -> Task[P, R, R]: ...
 
 
+class _BatchDecorator(Protocol):
+    @overload
+    def __call__[T, R](
+        self, function: Callable[[list[T]], Coroutine[Any, Any, Sequence[R | Exception]]], /
+    ) -> BatchTask[T, Coroutine[Any, Any, Sequence[R | Exception]], R]: ...
+    @overload
+    def __call__[T, R](
+        self, function: Callable[[list[T]], Sequence[R | Exception]], /
+    ) -> BatchTask[T, Sequence[R | Exception], R]: ...
+    @overload
+    def __call__[T, A](self, function: Callable[[list[T]], A], /) -> BatchTask[T, A, Any]: ...
+
+
 @overload
 def task[**P, R](function: Callable[P, Coroutine[Any, Any, R]], /) -> Task[P, Coroutine[Any, Any, R], R]: ...
 @overload
@@ -141,8 +185,20 @@ def task(
     name: str | None = None,
     concurrency: int | None = None,
     keep_slot: bool = False,
+    jobs_per_slot: int = 1,
+    gpus: float = 0,
     **options: Unpack[Options],
 ) -> _Decorator: ...
+@overload
+def task(
+    *,
+    max_batch_size: int,
+    name: str | None = None,
+    concurrency: int | None = None,
+    keep_slot: bool = False,
+    gpus: float = 0,
+    **options: Unpack[Options],
+) -> _BatchDecorator: ...
 def task(
     function: Any = None,
     /,
@@ -150,6 +206,9 @@ def task(
     name: str | None = None,
     concurrency: int | None = None,
     keep_slot: bool = False,
+    jobs_per_slot: int = 1,
+    max_batch_size: int | None = None,
+    gpus: float = 0,
     **options: Unpack[Options],
 ) -> Any:
     """Declares a function as a work type.
@@ -161,7 +220,12 @@ def task(
 
     All tasks of a worker share its slots, each of which is a process. With `concurrency`, the task gets that
     number of dedicated slots instead. A slot's process is replaced after any exception other than `BadInput`,
-    unless `keep_slot` is set, which is useful for a model that is slow to load.
+    and after a cancellation, unless `keep_slot` is set, which is useful for a model that is slow to load.
+
+    A task with any of the following has dedicated slots too. With `jobs_per_slot`, an async task runs that
+    many jobs on each slot's event loop. With `max_batch_size`, the function takes a list with the arguments
+    of up to that many jobs, and returns a list with a result or an exception for each. With `gpus`, which may
+    be a fraction, each slot gets its own in `CUDA_VISIBLE_DEVICES`.
 
     The other options apply to every job that `submit` creates. A job submitted by type name gets only
     `attempt_timeout`, `max_attempts`, `backoff` and `delivery`.
@@ -171,6 +235,15 @@ def task(
     """
     if concurrency is not None and (not isinstance(concurrency, int) or concurrency < 1):
         raise ValueError("The concurrency of a task must be a whole number of at least 1.")
+
+    for option, value, most in (
+        ("jobs_per_slot", jobs_per_slot, 1000),
+        ("max_batch_size", max_batch_size, 500),
+    ):
+        if value is not None and not (isinstance(value, int) and 1 <= value <= most):
+            raise ValueError(f"The {option} of a task must be a whole number from 1 to {most}.")
+    if not (isinstance(gpus, int | float) and (0 <= gpus <= 1 or (gpus > 1 and gpus.is_integer()))):
+        raise ValueError("The gpus of a task must be a whole number, or a fraction such as 0.5.")
 
     def declare(function: Callable[..., Any]) -> Task[..., Any, Any]:
         type = (name or function.__name__).replace("_", "-")
@@ -184,8 +257,11 @@ def task(
             raise TypeError(f"The task {function.__name__} is a generator. Return a list or a file instead.")
         if type in declared and not _is_same(declared[type].function, function):
             raise ValueError(f"Two functions share the task name {type}. Give one of them @task(name=...).")
-        declared[type] = Task(function, type, concurrency, keep_slot, options)
-        return declared[type]
+        kind: Callable[..., Task[..., Any, Any]] = BatchTask if max_batch_size else Task
+        made = kind(function, type, concurrency, keep_slot, jobs_per_slot, max_batch_size, gpus, options)
+        _check_sharing(made)
+        declared[type] = made
+        return made
 
     return declare if function is None else declare(function)
 
@@ -240,7 +316,9 @@ def fan_out(children: Iterable[Child[Any]], /, then: Any = None, *args: Any, **k
     if not job._call:
         check_files()
         results = [call_here(child._call) for child in children]
-        return call_here(lambda: then(results, *args, **kwargs)) if then else results
+        return (
+            call_here(lambda: then._signature().call_for_one(results, *args, **kwargs)) if then else results
+        )
     entries = [child._entry for child in children]
     if then:
         arguments, results_in = then._signature().further_arguments(*args, **kwargs)

@@ -19,7 +19,7 @@ from grapevine._forms import CHILDREN, JSON, NAMELESS, PIPED, Body, Place, place
 from grapevine._messages import Call, Cause, Failure
 from grapevine._running import run
 from grapevine._tasks import declared
-from grapevine._transport import Transport
+from grapevine._transport import Transport, complete
 
 __all__ = ["inline"]
 
@@ -184,7 +184,7 @@ def _joined(outcomes: list[Body | Failure], member: str | None, arguments: Body)
 def _run(id: str, type: str, payload: Body) -> Body | Failure:
     with tempfile.TemporaryDirectory(prefix="grapevine-") as folder:
         call = Call(type, id, 1, Path(folder), payload)
-        outcome = run(declared[type]._signature(), call, _finish)
+        outcome = complete(run(declared[type]._signature(), call, _finish))
         return outcome if isinstance(outcome, Failure) else _in_memory(outcome)
 
 
@@ -193,7 +193,7 @@ def _in_memory(body: Body) -> Body:
     return Body(body.media_type, [b"".join(body)], body.name, files)
 
 
-def _finish(awaitable: Awaitable[Any]) -> Any:
+async def _finish(awaitable: Awaitable[Any]) -> Any:
     """Runs an awaitable on another thread, because this one may already have a running event loop."""
     with ThreadPoolExecutor(1) as thread:
         return thread.submit(contextvars.copy_context().run, asyncio.run, awaitable).result()

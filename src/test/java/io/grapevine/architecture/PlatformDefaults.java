@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 final class PlatformDefaults {
   /** These mean the local time of the machine's owner. */
   private static final Set<String> WITH_LOCAL_TIME =
-      Set.of("MethodHandler", "WaitText", "WorkerProperties");
+      Set.of("MethodHandler", "WaitText", "WorkerOutput", "WorkerProperties");
 
   private static final Pattern EXPLICIT_ZONE =
       Pattern.compile("(ZoneId.systemDefault|TimeZone.getDefault)\\(");

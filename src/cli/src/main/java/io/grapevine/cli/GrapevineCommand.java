@@ -7,7 +7,7 @@ import io.grapevine.cli.map.MapCommand;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Version;
 import io.grapevine.job.WorkType;
-import io.grapevine.work.PythonTasks;
+import io.grapevine.work.SlotTasks;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -39,7 +39,7 @@ import tools.jackson.core.JacksonException;
 public final class GrapevineCommand {
   private final Terminal terminal;
   private final PeerClient peer;
-  private final BiFunction<String[], PythonTasks, Closeable> service;
+  private final BiFunction<String[], SlotTasks, Closeable> service;
 
   /**
    * Creates the command.
@@ -47,7 +47,7 @@ public final class GrapevineCommand {
    * @param service a function that starts a peer with the given Spring arguments, and returns when
    *     it is ready
    */
-  public GrapevineCommand(Terminal terminal, BiFunction<String[], PythonTasks, Closeable> service) {
+  public GrapevineCommand(Terminal terminal, BiFunction<String[], SlotTasks, Closeable> service) {
     this.terminal = terminal;
     this.peer = new PeerClient(terminal);
     this.service = service;

@@ -5,7 +5,7 @@ import io.grapevine.cli.common.LocalPeer;
 import io.grapevine.cli.common.Settings;
 import io.grapevine.cli.common.Terminal;
 import io.grapevine.membership.Invitation;
-import io.grapevine.work.PythonTasks;
+import io.grapevine.work.SlotTasks;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -27,7 +27,7 @@ import picocli.CommandLine.Unmatched;
     })
 final class ServeCommand implements Callable<Integer> {
   private final Terminal terminal;
-  private final BiFunction<String[], PythonTasks, Closeable> service;
+  private final BiFunction<String[], SlotTasks, Closeable> service;
 
   @Option(
       names = "--join",
@@ -36,7 +36,7 @@ final class ServeCommand implements Callable<Integer> {
 
   @Unmatched List<String> arguments = new ArrayList<>();
 
-  ServeCommand(Terminal terminal, BiFunction<String[], PythonTasks, Closeable> service) {
+  ServeCommand(Terminal terminal, BiFunction<String[], SlotTasks, Closeable> service) {
     this.terminal = terminal;
     this.service = service;
   }
@@ -58,7 +58,7 @@ final class ServeCommand implements Callable<Integer> {
       if (join) {
         new Joining(terminal, settings).join();
       }
-      var _ = service.apply(arguments.toArray(String[]::new), PythonTasks.NONE);
+      var _ = service.apply(arguments.toArray(String[]::new), SlotTasks.NONE);
     } finally {
       GitIgnore.protect(settings);
     }

@@ -4,8 +4,11 @@ import io.grapevine.cli.common.Joining;
 import io.grapevine.cli.common.LocalPeer;
 import io.grapevine.cli.common.Settings;
 import io.grapevine.cli.common.Terminal;
+import io.grapevine.cli.slots.TaskHost;
+import io.grapevine.cli.slots.TaskProgram;
+import io.grapevine.cli.slots.WorkerOutput;
 import io.grapevine.job.WorkType;
-import io.grapevine.work.PythonTasks;
+import io.grapevine.work.SlotTasks;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -39,7 +42,7 @@ import picocli.CommandLine.Unmatched;
     })
 final class WorkCommand implements Callable<Integer> {
   private final Terminal terminal;
-  private final BiFunction<String[], PythonTasks, Closeable> service;
+  private final BiFunction<String[], SlotTasks, Closeable> service;
 
   @Option(
       names = "--join",
@@ -78,7 +81,7 @@ final class WorkCommand implements Callable<Integer> {
 
   @Unmatched List<String> arguments = new ArrayList<>();
 
-  WorkCommand(Terminal terminal, BiFunction<String[], PythonTasks, Closeable> service) {
+  WorkCommand(Terminal terminal, BiFunction<String[], SlotTasks, Closeable> service) {
     this.terminal = terminal;
     this.service = service;
   }
@@ -104,23 +107,22 @@ final class WorkCommand implements Callable<Integer> {
       joining.join();
     }
     if (type != null) {
-      var _ = startPeer(withCommand(given, type), PythonTasks.NONE, joining.hasJoined());
+      var _ = startPeer(withCommand(given, type), SlotTasks.NONE, joining.hasJoined());
       return ExitCode.OK;
     }
-    List<String> words = new ArrayList<>(program);
-    words.addAll(List.of("--concurrency=" + concurrency, "--max-jobs=" + maxJobs));
-    only.forEach(task -> words.add("--only=" + task));
-    if (reload) {
-      words.add("--reload");
-    }
-    PythonSupervisor.start(
-        terminal,
-        words,
-        python -> startPeer(withTasks(given, python), python.forPeer(), joining.hasJoined()));
+    String python = terminal.variable("GRAPEVINE_PYTHON").orElse("python3");
+    TaskProgram tasks = TaskProgram.python(python, terminal.folder(), program, only);
+    WorkerOutput output = new WorkerOutput(terminal.err());
+    new TaskWorker(
+            tasks,
+            new TaskHost(tasks, concurrency, maxJobs, output),
+            output,
+            loaded -> startPeer(withTasks(given, loaded), loaded, joining.hasJoined()))
+        .start(reload);
     return ExitCode.OK;
   }
 
-  private Closeable startPeer(Settings given, PythonTasks tasks, boolean isOnlyWorker)
+  private Closeable startPeer(Settings given, SlotTasks tasks, boolean isOnlyWorker)
       throws IOException {
     Settings settings = given.withDefault("grapevine.jobs.drain-limit", reload ? "10s" : "10m");
     if (isOnlyWorker) {
@@ -172,27 +174,11 @@ final class WorkCommand implements Callable<Integer> {
     return settings;
   }
 
-  private Settings withTasks(Settings given, PythonSupervisor.Endpoints python) {
-    Settings settings =
-        given
-            .withDefault("grapevine.worker.slots", concurrency)
-            .withDefault(
-                "grapevine.worker.work-types",
-                python.tasks().stream()
-                    .map(PythonSupervisor.Task::name)
-                    .collect(Collectors.joining(",")));
-    for (PythonSupervisor.Task task : python.tasks()) {
-      String prefix = "grapevine.http.endpoints[%s].".formatted(task.name());
-      settings =
-          settings
-              .withDefault(prefix + "url", python.urlOf(task))
-              .withDefault(prefix + "headers.grapevine-task", task.name())
-              .withDefault(prefix + "headers.authorization", "Bearer " + python.secret())
-              .withDefault(prefix + "description", task.description())
-              .withDefault(prefix + "payload-schema", task.schema())
-              .withDefault(prefix + "enforce-schema", false)
-              .withDefault(prefix + "concurrency", task.concurrency());
-    }
-    return settings;
+  private Settings withTasks(Settings given, SlotTasks tasks) {
+    return given
+        .withDefault("grapevine.worker.slots", concurrency)
+        .withDefault(
+            "grapevine.worker.work-types",
+            tasks.handlers().stream().map(it -> it.type().name()).collect(Collectors.joining(",")));
   }
 }

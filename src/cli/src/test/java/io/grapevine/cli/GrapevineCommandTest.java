@@ -232,24 +232,6 @@ class GrapevineCommandTest {
     assertThat(user.starts).hasSize(2).allMatch(it -> it.contains("--grapevine.roles=worker"));
   }
 
-  @Test
-  void workPassesItsModulesAndOptionsOnToPython() throws Exception {
-    Path python =
-        Files.writeString(user.folder.resolve("python"), "#!/bin/sh\necho \"$@\" > words");
-    assertThat(python.toFile().setExecutable(true)).isTrue();
-    user.environment.put("GRAPEVINE_PYTHON", python.toString());
-
-    user.run(
-        "work", "shop.tasks", "mail", "--only=a,b", "--max-jobs=5", "--concurrency=3", "--reload");
-
-    assertThat(user.folder.resolve("words"))
-        .content()
-        .startsWith("-c ")
-        .endsWith(
-            "grapevine._supervisor import main; main() shop.tasks mail --concurrency=3 --max-jobs=5"
-                + " --only=a --only=b --reload\n");
-  }
-
   @ParameterizedTest
   @ValueSource(strings = {"serve", "work --type zip -- gzip"})
   void keysAndStoreAreHiddenFromGit(String words) throws Exception {

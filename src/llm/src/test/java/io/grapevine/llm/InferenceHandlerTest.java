@@ -553,7 +553,9 @@ class InferenceHandlerTest {
               Duration.ofMinutes(1),
               null,
               1,
-              Map.of()),
+              Map.of(),
+              List.of(),
+              false),
           heard);
       begun.await();
       runner.stop(Runs.assignment(1));

@@ -28,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
@@ -503,11 +504,14 @@ public final class FileFolder implements AutoCloseable {
     }
 
     /**
-     * Creates an empty temporary folder, which the caller must delete. Leftovers from a crash are
-     * deleted at the next start.
+     * Returns a real path for a new temporary folder, which the caller must create and delete.
+     * Leftovers from a crash are deleted at the next start.
      */
-    public Path newFolder() throws IOException {
-      return Files.createTempDirectory(existing(root.resolve("tmp")), "grapevine-job-");
+    public Path newFolderPath() throws IOException {
+      return existing(root.resolve("tmp"))
+          .toRealPath()
+          .resolve(
+              "grapevine-job-" + Long.toUnsignedString(ThreadLocalRandom.current().nextLong()));
     }
 
     /**

@@ -11,6 +11,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -18,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -43,12 +46,16 @@ import org.slf4j.LoggerFactory;
 public final class Workspace implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Workspace.class);
 
+  private static final FileAttribute<?> OWNER_ONLY =
+      PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
+
   private final FileFolder.Scope blobs;
 
   /** The large files whose checksums were recorded when they were staged or read, by real path. */
   private final Map<Path, Known> known = new HashMap<>();
 
   private @Nullable Path folder;
+  private @Nullable CompletionStage<?> lastUse;
   private boolean isClosed;
 
   private record Known(PlainFile file, Map<String, Object> version, boolean isInput) {}
@@ -60,11 +67,24 @@ public final class Workspace implements AutoCloseable {
 
   /** The real path of the folder, which is created at the first call. */
   public synchronized Path folder() throws IOException {
+    Path path = path();
+    if (Files.isDirectory(path)) {
+      return path;
+    }
+    return PlainFile.isOnUnix(path)
+        ? Files.createDirectory(path, OWNER_ONLY)
+        : Files.createDirectory(path);
+  }
+
+  /**
+   * Like {@link #folder}, but leaves it to another process to create the folder if it needs one.
+   */
+  public synchronized Path path() throws IOException {
     if (isClosed) {
       throw new IOException("the attempt has ended, and its folder has been deleted");
     }
     if (folder == null) {
-      folder = blobs.newFolder().toRealPath();
+      folder = blobs.newFolderPath();
     }
     return folder;
   }
@@ -180,11 +200,24 @@ public final class Workspace implements AutoCloseable {
         && Files.isWritable(requireNonNull(file.getParent()));
   }
 
+  /** Postpones the deletion, for a process that uses the folder beyond the attempt's end. */
+  public synchronized void keepUntil(CompletionStage<?> lastUse) {
+    this.lastUse = lastUse;
+  }
+
   /** Deletes the folder and its remaining contents. */
   @Override
   public synchronized void close() {
     isClosed = true;
-    if (folder != null) {
+    if (lastUse == null) {
+      delete();
+    } else {
+      var _ = lastUse.thenRunAsync(this::delete);
+    }
+  }
+
+  private synchronized void delete() {
+    if (folder != null && Files.exists(folder)) {
       Disk.deleteTree(folder);
     }
   }

@@ -129,7 +129,8 @@ final class IncomingAttempt implements WorkStream.Receiver {
             award.submitter(),
             award.mayWait(),
             award.attempt().number() - award.unstarted(),
-            award.labels());
+            award.labels(),
+            award.mayRetry());
     post(
         requester.equals(assignment.requester())
             ? received

@@ -6,13 +6,16 @@ import io.grapevine.job.AttemptId;
 import io.grapevine.job.Client;
 import io.grapevine.job.Content;
 import io.grapevine.job.TraceParent;
+import io.grapevine.job.selection.Requirement;
 import io.grapevine.libp2p.peer.PeerId;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
@@ -52,6 +55,24 @@ public interface WorkContext {
   /** The labels of the job. */
   default Map<String, String> labels() {
     return Map.of();
+  }
+
+  /** The hard requirements of the job, including the resources that are reserved for it. */
+  default List<Requirement> requirements() {
+    return List.of();
+  }
+
+  /** Whether the job gets another attempt if this one fails. */
+  default boolean mayRetry() {
+    return false;
+  }
+
+  /**
+   * Waits for the job's turn in a queue of the handler's own. The attempt's timeout starts
+   * afterwards, so the handler must see to it that the turn comes.
+   */
+  default void awaitTurn(CountDownLatch turn) throws InterruptedException {
+    turn.await();
   }
 
   /** Time until the run is stopped, never negative. */

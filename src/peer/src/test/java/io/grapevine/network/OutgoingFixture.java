@@ -128,7 +128,8 @@ final class OutgoingFixture implements AutoCloseable {
             Duration.ofSeconds(30),
             lease,
             false,
-            1));
+            1,
+            false));
   }
 
   /** The next stream that the requester opens. */

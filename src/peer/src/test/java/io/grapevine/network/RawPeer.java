@@ -116,7 +116,8 @@ public final class RawPeer implements AutoCloseable {
         submitter,
         false,
         0,
-        Map.of());
+        Map.of(),
+        false);
   }
 
   private void bidFor(byte[] message) {

@@ -187,7 +187,8 @@ class ReattachmentTest {
             null,
             false,
             0,
-            Map.of()));
+            Map.of(),
+            false));
     return stream;
   }
 }

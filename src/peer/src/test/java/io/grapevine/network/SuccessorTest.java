@@ -223,7 +223,8 @@ class SuccessorTest {
               null,
               false,
               0,
-              Map.of()));
+              Map.of(),
+              false));
       stream.send(new WorkMessage.Cancel("stolen"));
       return stream.read();
     }

@@ -153,7 +153,8 @@ final class MessageSizes {
                   submitter,
                   dial.mayWait(),
                   0,
-                  Map.of()));
+                  Map.of(),
+                  dial.mayRetry()));
       case SchedulerEffect.SendPayload _ ->
           frame(new WorkMessage.Payload(Content.JSON, 1_024, 0, null));
       case SchedulerEffect.AcknowledgeResult _ -> frame(new WorkMessage.Acknowledgement());

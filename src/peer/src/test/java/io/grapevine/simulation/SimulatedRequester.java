@@ -262,7 +262,8 @@ final class SimulatedRequester {
             null,
             dial.mayWait(),
             dial.number(),
-            Map.of());
+            Map.of(),
+            dial.mayRetry());
     WorkStream stream = new WorkStream(award.assignment(), dial.credential(), peer, worker);
     streams.put(dial.attempt(), stream);
     present(stream, award);

@@ -255,7 +255,8 @@ final class SpreadWorld {
                   null,
                   dial.mayWait(),
                   1,
-                  Map.of()));
+                  Map.of(),
+                  dial.mayRetry()));
           worker.assignments.put(dial.attempt(), assignment);
         }
         case SchedulerEffect.SendPayload(AttemptId attempt, Content payload) -> {

@@ -1,5 +1,8 @@
 package io.grapevine.job;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.grapevine.job.data.Digest;
 import io.grapevine.job.data.WellFormedText;
 import java.time.Duration;
 import java.util.Locale;
@@ -103,6 +106,11 @@ public record Failure(
    */
   public boolean rulesOutWorker() {
     return code == FailureCode.UNREACHABLE && MAX_RETRY_AFTER.equals(retryAfter);
+  }
+
+  /** Returns the value of {@link #SCHEMA_ATTRIBUTE} for a payload schema. */
+  public static String schemaVersion(String payloadSchema) {
+    return Digest.of(payloadSchema.getBytes(UTF_8)).hex().substring(0, 16);
   }
 
   /**

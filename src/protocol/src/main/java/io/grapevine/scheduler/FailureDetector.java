@@ -148,7 +148,8 @@ final class FailureDetector {
             workTime,
             config.lease(),
             attempt.mayWait,
-            attempts.numberOf(attempt));
+            attempts.numberOf(attempt),
+            mayStartAgain.getAsBoolean());
     if (attempt.phase == Phase.DIALING) {
       writeAhead.send(award);
     } else {

@@ -133,6 +133,7 @@ public sealed interface SchedulerEffect {
    * @param lease how long the worker may be silent
    * @param mayWait whether the worker may hold the job if no slot is free
    * @param number the number of the attempt, as its handler sees it
+   * @param mayRetry whether the job gets another attempt if this one fails
    */
   record Dial(
       JobSpec job,
@@ -145,7 +146,8 @@ public sealed interface SchedulerEffect {
       Duration timeLeft,
       Duration lease,
       boolean mayWait,
-      int number)
+      int number,
+      boolean mayRetry)
       implements AttemptEffect {}
 
   /**

@@ -382,7 +382,9 @@ public final class Worker {
             limit,
             attempt.submitter,
             award.number(),
-            award.labels()));
+            award.labels(),
+            attempt.bid.purpose().kind().requirements(),
+            award.mayRetry()));
   }
 
   // Handler

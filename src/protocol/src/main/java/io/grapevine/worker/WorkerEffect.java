@@ -9,8 +9,10 @@ import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Bid;
 import io.grapevine.job.message.DeclineReason;
+import io.grapevine.job.selection.Requirement;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -51,7 +53,9 @@ public sealed interface WorkerEffect {
       Duration limit,
       @Nullable Client submitter,
       int number,
-      Map<String, String> labels)
+      Map<String, String> labels,
+      List<Requirement> requirements,
+      boolean mayRetry)
       implements WorkerEffect {}
 
   /** Interrupt the handler; its result is ignored. */

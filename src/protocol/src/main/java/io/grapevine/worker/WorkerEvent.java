@@ -38,6 +38,7 @@ public sealed interface WorkerEvent {
    *     not identify one
    * @param mayWait whether the worker may hold the job until a slot is free
    * @param number the number of the attempt, as its handler sees it
+   * @param mayRetry whether the job gets another attempt if this one fails
    */
   record AwardReceived(
       Assignment assignment,
@@ -50,7 +51,8 @@ public sealed interface WorkerEvent {
       @Nullable String submitter,
       boolean mayWait,
       int number,
-      Map<String, String> labels)
+      Map<String, String> labels,
+      boolean mayRetry)
       implements WorkerEvent {}
 
   /**

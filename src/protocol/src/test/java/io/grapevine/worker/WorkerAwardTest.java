@@ -108,7 +108,8 @@ class WorkerAwardTest {
             null,
             false,
             1,
-            Map.of()));
+            Map.of(),
+            false));
     assertThat(fixture.lines()).as("too large").containsExactly("decline #1 INVALID");
     assertThat(fixture.award(1).lines()).containsExactly("confirm #1");
   }
@@ -136,7 +137,8 @@ class WorkerAwardTest {
             client,
             false,
             1,
-            Map.of()));
+            Map.of(),
+            false));
   }
 
   // Payload

@@ -191,7 +191,8 @@ final class WorkerFixture {
             null,
             true,
             1,
-            Map.of()));
+            Map.of(),
+            false));
   }
 
   /** The assignment of an attempt on the latest bid. */
@@ -215,7 +216,8 @@ final class WorkerFixture {
         null,
         false,
         1,
-        Map.of());
+        Map.of(),
+        false);
   }
 
   /** The latest reservation; none if the worker did not bid. */

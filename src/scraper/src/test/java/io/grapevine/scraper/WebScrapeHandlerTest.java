@@ -291,7 +291,9 @@ class WebScrapeHandlerTest extends ScrapeFixture {
               FETCH_TIMEOUT,
               null,
               1,
-              Map.of()),
+              Map.of(),
+              List.of(),
+              false),
           heard);
       asked.await();
       runner.stop(Runs.assignment(1));

@@ -1,12 +1,13 @@
 package io.grapevine.service;
 
 import io.grapevine.job.WorkType;
+import io.grapevine.os.GpuPool;
+import io.grapevine.os.NvidiaGpus;
 import io.grapevine.service.settings.HttpProperties;
 import io.grapevine.service.settings.ProcessProperties;
 import io.grapevine.starter.handlers.HandlerSource;
 import io.grapevine.starter.settings.StartupException;
-import io.grapevine.work.DeclaredOptions;
-import io.grapevine.work.PythonTasks;
+import io.grapevine.work.SlotTasks;
 import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.command.CommandHandler;
 import io.grapevine.work.http.BoundedHttpClient;
@@ -28,7 +29,7 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** Registers a work type for each configured HTTP endpoint and command. */
+/** Registers a work type for each task, and each configured HTTP endpoint and command. */
 @Configuration(proxyBeanMethods = false)
 @EnableConfigurationProperties({HttpProperties.class, ProcessProperties.class})
 class EndpointConfiguration {
@@ -41,25 +42,29 @@ class EndpointConfiguration {
   }
 
   @Bean
-  HandlerSource grapevineEndpoints(
-      HttpProperties http, BoundedHttpClient client, Optional<PythonTasks> python) {
-    PythonTasks tasks = python.orElse(PythonTasks.NONE);
+  HandlerSource grapevineTasks(Optional<SlotTasks> tasks) {
+    return tasks.orElse(SlotTasks.NONE)::handlers;
+  }
+
+  @Bean
+  HandlerSource grapevineEndpoints(HttpProperties http, BoundedHttpClient client) {
     Map<URI, EndpointSlots> slots = new HashMap<>();
     return () ->
         http.endpoints().entrySet().stream()
-            .map(one -> endpoint(one.getKey(), one.getValue(), tasks))
+            .map(one -> endpoint(one.getKey(), one.getValue()))
             .map(
                 it ->
                     new HttpForwardHandler(
                         it,
                         client,
-                        slots.computeIfAbsent(it.url().uri(), _ -> new EndpointSlots(it, client)),
-                        tasks.options().getOrDefault(it.type().name(), DeclaredOptions.NONE)))
+                        slots.computeIfAbsent(it.url().uri(), _ -> new EndpointSlots(it, client))))
             .toList();
   }
 
   @Bean
-  HandlerSource grapevineCommands(ProcessProperties process) {
+  HandlerSource grapevineCommands(ProcessProperties process, Optional<SlotTasks> tasks) {
+    GpuPool gpus =
+        new GpuPool(NvidiaGpus.ofThisProcess().devices(), tasks.orElse(SlotTasks.NONE).heldGpus());
     return () ->
         process.commands().entrySet().stream()
             .map(
@@ -68,12 +73,12 @@ class EndpointConfiguration {
                         new WorkType(one.getKey()),
                         one.getValue().arguments(),
                         one.getValue().concurrency(),
-                        Path.of("").toAbsolutePath()))
+                        Path.of("").toAbsolutePath(),
+                        gpus))
             .toList();
   }
 
-  private static HttpEndpoint endpoint(
-      String name, HttpProperties.Endpoint configured, PythonTasks python) {
+  private static HttpEndpoint endpoint(String name, HttpProperties.Endpoint configured) {
     String setting = "grapevine.http.endpoints." + name;
     String schema = configured.payloadSchema();
     String example = configured.example();
@@ -85,11 +90,9 @@ class EndpointConfiguration {
             configured.description(),
             "Posts the payload to an HTTP endpoint and returns its answer."),
         Objects.requireNonNullElse(schema, "true"),
-        python.resultSchemas().getOrDefault(name, "{}"),
         configured.enforceSchema(),
         example == null && schema == null ? "{\"message\": \"hello\"}" : example,
-        configured.concurrency(),
-        python.urls().contains(configured.url()));
+        configured.concurrency());
   }
 
   /**

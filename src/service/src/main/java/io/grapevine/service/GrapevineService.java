@@ -1,7 +1,7 @@
 package io.grapevine.service;
 
 import io.grapevine.starter.Peer;
-import io.grapevine.work.PythonTasks;
+import io.grapevine.work.SlotTasks;
 import java.io.Closeable;
 import java.security.Security;
 import java.util.List;
@@ -27,13 +27,13 @@ public class GrapevineService {
 
   /** Runs the service until the process is terminated. */
   public static void main(String[] settings) {
-    var _ = start(settings, PythonTasks.NONE);
+    var _ = start(settings, SlotTasks.NONE);
   }
 
   /**
    * Starts the service. Closing the result drains and stops it, so that it can be started again.
    */
-  public static Closeable start(String[] settings, PythonTasks tasks) {
+  public static Closeable start(String[] settings, SlotTasks tasks) {
     // Shorten the JDK's DNS cache from 30 s, because the peers behind a DNS name change frequently.
     Security.setProperty("networkaddress.cache.ttl", "5");
     // Ignore the DEBUG and TRACE environment variables, which are meant for the application that
@@ -45,12 +45,12 @@ public class GrapevineService {
     application.addInitializers(
         (GenericApplicationContext it) -> {
           DefaultListableBeanFactory beans = it.getDefaultListableBeanFactory();
-          beans.registerSingleton("grapevinePythonTasks", tasks);
+          beans.registerSingleton("grapevineSlotTasks", tasks);
           // The first bean is destroyed last.
           beans.registerDisposableBean("grapevineStopped", () -> stopped.complete(true));
         });
     ConfigurableApplicationContext context = application.run(settings);
-    if (!tasks.equals(PythonTasks.NONE)) {
+    if (!tasks.equals(SlotTasks.NONE)) {
       NonBlockingConsole.install();
     }
     Peer peer = context.getBean(Peer.class);

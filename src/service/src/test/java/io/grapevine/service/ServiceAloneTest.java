@@ -7,7 +7,7 @@ import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.machine.AddressFile;
 import io.grapevine.job.WorkType;
 import io.grapevine.testing.JobSamples;
-import io.grapevine.work.PythonTasks;
+import io.grapevine.work.SlotTasks;
 import io.grapevine.work.WorkContext;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
@@ -90,7 +90,7 @@ class ServiceAloneTest {
   @Test
   void secondCloseReturnsOnlyOnceTheServiceHasStopped(@TempDir Path data) throws Exception {
     String bean = "--spring.main.sources=" + SlowStop.class.getName();
-    Closeable service = GrapevineService.start(settings(data, "memory", bean), PythonTasks.NONE);
+    Closeable service = GrapevineService.start(settings(data, "memory", bean), SlotTasks.NONE);
     FutureTask<Boolean> first = closing(service);
     FutureTask<Boolean> second = closing(service);
 

@@ -133,6 +133,7 @@ public final class WorkCodec {
         .setMayWait(award.mayWait())
         .setUnstarted(award.unstarted())
         .putAllLabels(award.labels())
+        .setMayRetry(award.mayRetry())
         .setSubmitter(Objects.requireNonNullElse(award.submitter(), ""))
         .build();
   }
@@ -213,7 +214,8 @@ public final class WorkCodec {
         submitter.isEmpty() ? null : submitter,
         award.getMayWait(),
         WireFields.between(award.getUnstarted(), 0, award.getAttempt() - 1, "unstarted"),
-        Map.copyOf(award.getLabelsMap()));
+        Map.copyOf(award.getLabelsMap()),
+        award.getMayRetry());
   }
 
   private static ByteString token(AwardToken token) {

@@ -27,6 +27,7 @@ public sealed interface WorkMessage {
    *     one
    * @param mayWait whether the worker may hold the job until a slot is free
    * @param unstarted how many of the job's earlier awards are known never to have started
+   * @param mayRetry whether the job gets another attempt if this one fails
    */
   record Award(
       AttemptId attempt,
@@ -42,7 +43,8 @@ public sealed interface WorkMessage {
       @Nullable String submitter,
       boolean mayWait,
       int unstarted,
-      Map<String, String> labels)
+      Map<String, String> labels,
+      boolean mayRetry)
       implements WorkMessage {}
 
   /** Sent by the worker to accept an award, indicating whether it already has the payload. */

@@ -3,7 +3,6 @@ package io.grapevine.work.runner;
 import static java.util.Objects.requireNonNullElse;
 
 import io.grapevine.coordination.JobRunner.RunListener;
-import io.grapevine.job.Client;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
@@ -15,7 +14,6 @@ import io.grapevine.worker.WorkerEffect.StartRun;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
@@ -32,17 +30,12 @@ import org.slf4j.LoggerFactory;
 final class HandlerRun {
   private static final Logger LOG = LoggerFactory.getLogger(HandlerRun.class);
 
-  private final Assignment assignment;
-  private final int number;
-  private final Map<String, String> labels;
-  private final WorkType type;
-  private final Content payload;
-  private final @Nullable Client submitter;
+  private final StartRun start;
   private final RunListener listener;
   private final ScheduledExecutorService timer;
   private final long progressIntervalNanos;
-  private final Duration limit;
-  private final long startedNanos = System.nanoTime();
+  private volatile long startedNanos = System.nanoTime();
+  private volatile boolean awaitsTurn;
   private final CountDownLatch reported = new CountDownLatch(1);
   private volatile Optional<TraceParent> trace = Optional.empty();
 
@@ -59,49 +52,46 @@ final class HandlerRun {
 
   HandlerRun(
       StartRun start, RunListener listener, ScheduledExecutorService timer, RunnerConfig config) {
-    this.assignment = start.assignment();
-    this.number = start.number();
-    this.labels = start.labels();
-    this.type = start.type();
-    this.payload = start.payload();
-    this.submitter = start.submitter();
-    this.limit = start.limit();
+    this.start = start;
     this.listener = listener;
     this.timer = timer;
     this.progressIntervalNanos = TimeUnit.NANOSECONDS.convert(config.progressInterval());
   }
 
+  StartRun start() {
+    return start;
+  }
+
   Assignment assignment() {
-    return assignment;
-  }
-
-  /** The number of the attempt, as its handler sees it. */
-  int number() {
-    return number;
-  }
-
-  Map<String, String> labels() {
-    return labels;
+    return start.assignment();
   }
 
   WorkType type() {
-    return type;
+    return start.type();
   }
 
   Content payload() {
-    return payload;
+    return start.payload();
   }
 
-  Optional<Client> submitter() {
-    return Optional.ofNullable(submitter);
+  /** Stops the run's clock while it waits, and then restarts it at zero. */
+  void awaitTurn(CountDownLatch turn) throws InterruptedException {
+    awaitsTurn = true;
+    try {
+      turn.await();
+    } finally {
+      startedNanos = System.nanoTime();
+      awaitsTurn = false;
+    }
   }
 
   Duration timeLeft() {
-    return Duration.ofNanos(Math.max(0, TimeUnit.NANOSECONDS.convert(limit) - elapsed().toNanos()));
+    return Duration.ofNanos(
+        Math.max(0, TimeUnit.NANOSECONDS.convert(start.limit()) - elapsed().toNanos()));
   }
 
   Duration elapsed() {
-    return Duration.ofNanos(Math.max(0, System.nanoTime() - startedNanos));
+    return Duration.ofNanos(awaitsTurn ? 0 : Math.max(0, System.nanoTime() - startedNanos));
   }
 
   /** Sets the run's trace context. Called before the handler starts. */
@@ -154,7 +144,7 @@ final class HandlerRun {
   synchronized boolean timeOut() {
     Failure reason =
         Failure.transientFailure(
-            FailureCode.DEADLINE_EXCEEDED, "the run did not finish within " + limit);
+            FailureCode.DEADLINE_EXCEEDED, "the run did not finish within " + start.limit());
     return !hasReturned && stop(new RunResult.Failed(reason));
   }
 
@@ -214,11 +204,11 @@ final class HandlerRun {
     try {
       switch (ending) {
         case RunResult.Completed(var result, var usage) ->
-            listener.completed(assignment, result, usage);
-        case RunResult.Failed(var failure) -> listener.failed(assignment, failure);
+            listener.completed(assignment(), result, usage);
+        case RunResult.Failed(var failure) -> listener.failed(assignment(), failure);
       }
     } catch (RuntimeException e) {
-      LOG.error("The listener failed to handle the completion of {}", assignment, e);
+      LOG.error("The listener failed to handle the completion of {}", assignment(), e);
     } finally {
       reported.countDown();
     }
@@ -246,7 +236,7 @@ final class HandlerRun {
 
   void log(@Nullable String text) {
     if (text != null && !text.isEmpty() && reported.getCount() > 0) {
-      listener.logged(assignment, text);
+      listener.logged(assignment(), text);
     }
   }
 
@@ -280,9 +270,9 @@ final class HandlerRun {
     withheld = null;
     progressNotBefore = System.nanoTime() + progressIntervalNanos;
     try {
-      listener.progressed(assignment, progress);
+      listener.progressed(assignment(), progress);
     } catch (RuntimeException e) {
-      LOG.warn("The listener failed to handle the progress of {}", assignment, e);
+      LOG.warn("The listener failed to handle the progress of {}", assignment(), e);
     }
   }
 }

@@ -199,7 +199,9 @@ public final class HandlerRunner implements JobRunner {
   }
 
   private void timeOut(HandlerRun run) {
-    if (run.timeOut()) {
+    if (run.timeLeft().isPositive()) { // The run has waited for its turn.
+      run.schedule(() -> timeOut(run), run.timeLeft());
+    } else if (run.timeOut()) {
       run.schedule(run::reportIfOverdue, OVERDUE);
       run.schedule(() -> countAsStuck(run), config.stopGrace());
     }

@@ -8,6 +8,7 @@ import io.grapevine.job.Client;
 import io.grapevine.job.Content;
 import io.grapevine.job.TraceParent;
 import io.grapevine.job.data.Bytes;
+import io.grapevine.job.selection.Requirement;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.HeapBudget;
 import io.grapevine.work.WorkContext;
@@ -15,10 +16,12 @@ import io.grapevine.work.WorkFailedException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
@@ -52,7 +55,7 @@ final class RunContext implements WorkContext, AutoCloseable {
 
   @Override
   public AttemptId attempt() {
-    return new AttemptId(run.assignment().attempt().job(), run.number());
+    return new AttemptId(run.assignment().attempt().job(), run.start().number());
   }
 
   @Override
@@ -83,12 +86,27 @@ final class RunContext implements WorkContext, AutoCloseable {
 
   @Override
   public Optional<Client> submitter() {
-    return run.submitter();
+    return Optional.ofNullable(run.start().submitter());
   }
 
   @Override
   public Map<String, String> labels() {
-    return run.labels();
+    return run.start().labels();
+  }
+
+  @Override
+  public List<Requirement> requirements() {
+    return run.start().requirements();
+  }
+
+  @Override
+  public boolean mayRetry() {
+    return run.start().mayRetry();
+  }
+
+  @Override
+  public void awaitTurn(CountDownLatch turn) throws InterruptedException {
+    run.awaitTurn(turn);
   }
 
   @Override

@@ -447,6 +447,7 @@ class PeerCoordinationWorkerTest {
         null,
         false,
         1,
-        Map.of());
+        Map.of(),
+        false);
   }
 }

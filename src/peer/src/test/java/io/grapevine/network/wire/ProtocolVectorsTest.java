@@ -214,7 +214,8 @@ class ProtocolVectorsTest {
             "alice",
             false,
             0,
-            Map.of());
+            Map.of(),
+            false);
     byte[] content = PAYLOAD.bytes().array();
     work("award", award, new byte[0]);
     work("confirmation", new WorkMessage.Confirmation(false), new byte[0]);

@@ -299,7 +299,8 @@ public final class RandomValues {
         random.nextBoolean() ? null : ascii(1, 128),
         random.nextBoolean(),
         0,
-        Map.of("tenant", "t" + random.nextInt(9)));
+        Map.of("tenant", "t" + random.nextInt(9)),
+        random.nextBoolean());
   }
 
   private TraceParent trace() {

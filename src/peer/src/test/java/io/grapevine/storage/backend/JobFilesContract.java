@@ -646,7 +646,7 @@ abstract class JobFilesContract {
     var _ = store.keep(JobSamples.job(1), file("unnamed"));
     FileFolder.Scope request = database.folder().open(DiskSpace::forFiles);
     var _ = request.add(file("arrived"));
-    Path draft = request.newFolder();
+    Path draft = Files.createDirectory(request.newFolderPath());
 
     restart();
     expireProtection();

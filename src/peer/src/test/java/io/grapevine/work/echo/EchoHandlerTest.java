@@ -37,7 +37,9 @@ class EchoHandlerTest {
   }
 
   private void start(Content payload, Duration limit) {
-    runner.start(new StartRun(Runs.assignment(1), ECHO, payload, limit, null, 1, Map.of()), heard);
+    runner.start(
+        new StartRun(Runs.assignment(1), ECHO, payload, limit, null, 1, Map.of(), List.of(), false),
+        heard);
   }
 
   private Failure failureOf(String payload, Duration limit) throws InterruptedException {

@@ -96,7 +96,16 @@ class HandlerRunnerTest {
 
   private void start(HandlerRunner runner, Assignment assignment, Duration limit) {
     runner.start(
-        new StartRun(assignment, TestHandler.TYPE, Runs.json("{}"), limit, null, 1, Map.of()),
+        new StartRun(
+            assignment,
+            TestHandler.TYPE,
+            Runs.json("{}"),
+            limit,
+            null,
+            1,
+            Map.of(),
+            List.of(),
+            false),
         heard);
   }
 
@@ -140,7 +149,9 @@ class HandlerRunnerTest {
   void resultIsReportedWithItsUsage() throws Exception {
     HandlerRunner runner = runner(job -> ofSize(3));
     runner.start(
-        new StartRun(FIRST, TestHandler.TYPE, Runs.json("[12]"), LONG, null, 1, Map.of()), heard);
+        new StartRun(
+            FIRST, TestHandler.TYPE, Runs.json("[12]"), LONG, null, 1, Map.of(), List.of(), false),
+        heard);
     Runs.Done done = heard.awaitDone();
     assertThat(done.assignment()).isEqualTo(FIRST);
     assertThat(done.result().mediaType()).isEqualTo("text/plain");
@@ -163,7 +174,17 @@ class HandlerRunnerTest {
             new RunnerConfig(disk.open(root), FIRST.requester(), GRACE, LONG, 2));
     made.set(runner);
     IntFunction<StartRun> run =
-        n -> new StartRun(Runs.assignment(n), TestHandler.TYPE, payload, LONG, null, 1, Map.of());
+        n ->
+            new StartRun(
+                Runs.assignment(n),
+                TestHandler.TYPE,
+                payload,
+                LONG,
+                null,
+                1,
+                Map.of(),
+                List.of(),
+                false);
     runner.start(run.apply(1), heard);
     assertThat(awaited(entered)).isTrue();
 
@@ -206,7 +227,9 @@ class HandlerRunnerTest {
               return WorkResult.WRITTEN;
             });
     runner.start(
-        new StartRun(FIRST, TestHandler.TYPE, Runs.json("{}"), LONG, null, 1, Map.of()), heard);
+        new StartRun(
+            FIRST, TestHandler.TYPE, Runs.json("{}"), LONG, null, 1, Map.of(), List.of(), false),
+        heard);
     Runs.Done done = heard.awaitDone();
     assertThat(done.result()).isEqualTo(Content.of("text/plain", new byte[5]));
     assertThat(done.usage().resultSize()).isEqualTo(5);
@@ -223,7 +246,9 @@ class HandlerRunnerTest {
               return WorkResult.WRITTEN;
             });
     runner.start(
-        new StartRun(FIRST, TestHandler.TYPE, Runs.json("{}"), LONG, null, 1, Map.of()), heard);
+        new StartRun(
+            FIRST, TestHandler.TYPE, Runs.json("{}"), LONG, null, 1, Map.of(), List.of(), false),
+        heard);
     assertThat(heard.awaitDone().result().size()).isEqualTo(3);
   }
 
@@ -265,7 +290,16 @@ class HandlerRunnerTest {
               return ofSize(1);
             });
     runner.start(
-        new StartRun(FIRST, TestHandler.TYPE, Runs.json("{\"n\":7}"), LONG, null, 1, Map.of()),
+        new StartRun(
+            FIRST,
+            TestHandler.TYPE,
+            Runs.json("{\"n\":7}"),
+            LONG,
+            null,
+            1,
+            Map.of(),
+            List.of(),
+            false),
         heard);
     heard.awaitDone();
     assertThat(context.get().attempt()).isEqualTo(FIRST.attempt());
@@ -279,11 +313,22 @@ class HandlerRunnerTest {
     Content malformed = Content.of("text/plain", (text + "}").getBytes(UTF_8));
 
     runner.start(
-        new StartRun(FIRST, TestHandler.TYPE, Runs.json(text), LONG, null, 1, Map.of()), heard);
+        new StartRun(
+            FIRST, TestHandler.TYPE, Runs.json(text), LONG, null, 1, Map.of(), List.of(), false),
+        heard);
     assertThat(heard.awaitDone().result().size()).isEqualTo(7);
 
     runner.start(
-        new StartRun(Runs.assignment(2), TestHandler.TYPE, malformed, LONG, null, 1, Map.of()),
+        new StartRun(
+            Runs.assignment(2),
+            TestHandler.TYPE,
+            malformed,
+            LONG,
+            null,
+            1,
+            Map.of(),
+            List.of(),
+            false),
         heard);
     Failure failure = heard.awaitFailure();
     assertThat(failure.code()).isEqualTo(FailureCode.INPUT_REJECTED);
@@ -467,7 +512,16 @@ class HandlerRunnerTest {
     HandlerRunner runner = runner(handler, GRACE);
     for (String payload : List.of("{\"n\": \"x\"}", "{", "", "\u0000")) {
       runner.start(
-          new StartRun(FIRST, TestHandler.TYPE, Runs.json(payload), LONG, null, 1, Map.of()),
+          new StartRun(
+              FIRST,
+              TestHandler.TYPE,
+              Runs.json(payload),
+              LONG,
+              null,
+              1,
+              Map.of(),
+              List.of(),
+              false),
           heard);
       Failure failure = heard.awaitFailure();
       assertThat(failure.code()).isEqualTo(FailureCode.INPUT_REJECTED);
@@ -641,7 +695,9 @@ class HandlerRunnerTest {
     assertThat(isBlocked).accepts(TestHandler.TYPE).rejects(apart);
     assertThat(isBlocked.test(sharing)).isEqualTo(concurrency == 0);
     runner.start(
-        new StartRun(Runs.assignment(3), apart, Runs.json("{}"), LONG, null, 1, Map.of()), heard);
+        new StartRun(
+            Runs.assignment(3), apart, Runs.json("{}"), LONG, null, 1, Map.of(), List.of(), false),
+        heard);
     heard.awaitDone();
 
     release.countDown();
@@ -662,7 +718,16 @@ class HandlerRunnerTest {
   void disabledTypeFails() throws Exception {
     runner(job -> ofSize(1))
         .start(
-            new StartRun(FIRST, new WorkType("other"), Runs.json("1"), LONG, null, 1, Map.of()),
+            new StartRun(
+                FIRST,
+                new WorkType("other"),
+                Runs.json("1"),
+                LONG,
+                null,
+                1,
+                Map.of(),
+                List.of(),
+                false),
             heard);
     assertThat(heard.awaitFailure().detail()).contains("other is not enabled on this worker");
   }
@@ -744,7 +809,8 @@ class HandlerRunnerTest {
   void exceptionOfTheListenerIsHarmless() throws Exception {
     HandlerRunner runner = runner(job -> ofSize(1));
     runner.start(
-        new StartRun(FIRST, TestHandler.TYPE, Runs.json("{}"), LONG, null, 1, Map.of()),
+        new StartRun(
+            FIRST, TestHandler.TYPE, Runs.json("{}"), LONG, null, 1, Map.of(), List.of(), false),
         new Deaf());
     await().until(() -> runner.running() == 0);
     start(runner, FIRST, LONG);

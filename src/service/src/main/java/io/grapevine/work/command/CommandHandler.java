@@ -16,6 +16,10 @@ import io.grapevine.job.data.Digest;
 import io.grapevine.job.data.WellFormedText;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirements;
+import io.grapevine.os.GpuPool;
+import io.grapevine.os.NvidiaGpus;
+import io.grapevine.os.ProcessSession;
+import io.grapevine.os.ProgramPath;
 import io.grapevine.os.TaskEnvironment;
 import io.grapevine.work.ReadinessReporter;
 import io.grapevine.work.WorkContext;
@@ -30,8 +34,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -96,6 +101,7 @@ public final class CommandHandler implements ReadinessReporter {
 
   private final int concurrency;
   private final Path startDirectory;
+  private final CommandGpus gpus;
   private final AtomicBoolean isSearching = new AtomicBoolean();
   private volatile boolean isMissing;
   private volatile Fault fault = new Fault("", System.nanoTime());
@@ -115,12 +121,13 @@ public final class CommandHandler implements ReadinessReporter {
   private record Fault(String reason, long until) {}
 
   /**
+   * @param gpus the GPUs that all commands of this worker share
    * @param startDirectory the absolute path against which relative paths are resolved
    * @throws IllegalArgumentException if the program is not installed, or an argument cannot be
    *     passed to it in the locale's encoding
    */
   public CommandHandler(
-      WorkType type, List<String> arguments, int concurrency, Path startDirectory) {
+      WorkType type, List<String> arguments, int concurrency, Path startDirectory, GpuPool gpus) {
     // ProcessBuilder would silently replace the other characters with question marks.
     Charset encoding = Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8"), UTF_8);
     if (!encoding.newEncoder().canEncode(String.join(" ", arguments))) {
@@ -129,7 +136,9 @@ public final class CommandHandler implements ReadinessReporter {
               .formatted(type, encoding));
     }
     Optional<Path> program =
-        arguments.isEmpty() ? Optional.empty() : findProgram(arguments.getFirst(), startDirectory);
+        arguments.isEmpty()
+            ? Optional.empty()
+            : ProgramPath.find(arguments.getFirst(), startDirectory);
     if (program.isEmpty()) {
       throw new IllegalArgumentException(
           "the program of %s was not found. Install it, or give its full path as the first argument."
@@ -139,6 +148,7 @@ public final class CommandHandler implements ReadinessReporter {
     this.arguments = withAbsolutePaths(program.get(), arguments, startDirectory);
     this.concurrency = concurrency;
     this.startDirectory = startDirectory;
+    this.gpus = new CommandGpus(gpus);
     this.sharedFiles =
         IntStream.range(1, arguments.size())
             .filter(i -> !arguments.get(i).equals(this.arguments.get(i)))
@@ -160,22 +170,6 @@ public final class CommandHandler implements ReadinessReporter {
       absolute.add(isRelativeFile ? file.getPath() : argument);
     }
     return List.copyOf(absolute);
-  }
-
-  /**
-   * Finds a program as a shell would. Symlinks are not resolved, because a virtual environment's
-   * Python locates its packages by its own path.
-   */
-  private static Optional<Path> findProgram(String name, Path directory) {
-    String path = name.contains(File.separator) ? "" : System.getenv().getOrDefault("PATH", "");
-    return Arrays.stream(path.split(File.pathSeparator, -1))
-        .map(folder -> directory.resolve(folder).resolve(name))
-        .filter(file -> Files.isRegularFile(file) && Files.isExecutable(file))
-        .findFirst();
-  }
-
-  static boolean isProgram(String name) {
-    return findProgram(name, Path.of("")).isPresent();
   }
 
   @Override
@@ -213,7 +207,7 @@ public final class CommandHandler implements ReadinessReporter {
     Fault latest = fault;
     return System.nanoTime() - latest.until() < 0
         ? Readiness.unavailable(latest.reason())
-        : Readiness.READY;
+        : gpus.readiness();
   }
 
   /**
@@ -223,7 +217,7 @@ public final class CommandHandler implements ReadinessReporter {
     if (isSearching.compareAndSet(false, true)) {
       Thread.startVirtualThread(
           () -> {
-            isMissing = !isProgram(arguments.getFirst());
+            isMissing = !ProgramPath.has(arguments.getFirst());
             isSearching.set(false);
           });
     }
@@ -237,8 +231,13 @@ public final class CommandHandler implements ReadinessReporter {
     }
     long begin = System.nanoTime();
     String end = "was interrupted";
-    try {
-      WorkResult result = run(job, slot);
+    try (GpuPool.Lease lease = gpus.take(job)) {
+      Map<String, String> variables =
+          new HashMap<>(Map.of("GRAPEVINE_SLOT", Integer.toString(slot)));
+      if (lease != null) {
+        variables.put(NvidiaGpus.VISIBLE, lease.devices());
+      }
+      WorkResult result = run(job, variables);
       end = "succeeded";
       return result;
     } catch (WorkFailedException failed) {
@@ -256,13 +255,14 @@ public final class CommandHandler implements ReadinessReporter {
     }
   }
 
-  private WorkResult run(WorkContext job, int slot) throws InterruptedException {
+  private WorkResult run(WorkContext job, Map<String, String> variables)
+      throws InterruptedException {
     Layout layout = layOut(job);
     Path input = layout.input();
     Path output = input.resolveSibling("output" + suffixOf("output").orElse(""));
     try {
       List<Long> modified = sharedFiles.stream().map(File::lastModified).toList();
-      await(start(layout, output, slot, job), job);
+      await(start(layout, output, variables, job), job);
       requireUnchangedSharedFiles(modified);
       if (suffixOf("output").isEmpty()) {
         requireUnchangedInput(layout, job);
@@ -405,12 +405,13 @@ public final class CommandHandler implements ReadinessReporter {
     return suffix.isEmpty() && stem.contains(".") ? inputName : stem + suffix;
   }
 
-  private CommandProcesses start(Layout layout, Path output, int slot, WorkContext job) {
+  private ProcessSession start(
+      Layout layout, Path output, Map<String, String> variables, WorkContext job) {
     Path input = layout.input();
     ProcessBuilder command = command(input, job).directory(layout.working().toFile());
     command.environment().put("PWD", layout.working().toString());
     command.environment().put("GRAPEVINE_START_DIR", startDirectory.toString());
-    command.environment().put("GRAPEVINE_SLOT", Integer.toString(slot));
+    command.environment().putAll(variables);
     command.environment().put("GRAPEVINE_JOB", job.attempt().job().toString());
     command.environment().put("GRAPEVINE_ATTEMPT", Integer.toString(job.attempt().number()));
     if (suffixOf("input").isEmpty()) {
@@ -421,13 +422,13 @@ public final class CommandHandler implements ReadinessReporter {
     } else {
       command.redirectErrorStream(true);
     }
-    if (!isProgram(arguments.getFirst())) {
+    if (!ProgramPath.has(arguments.getFirst())) {
       isMissing = true;
       throw WorkFailedException.deferred(NO_PROGRAM);
     }
     try {
       command.environment().put("GRAPEVINE_FILES", job.folder().toString());
-      return CommandProcesses.start(command);
+      return ProcessSession.start(command);
     } catch (IOException failed) {
       throw notStarted(failed, job);
     }
@@ -502,7 +503,7 @@ public final class CommandHandler implements ReadinessReporter {
     return TaskEnvironment.withoutSettings(new ProcessBuilder(words));
   }
 
-  private static void await(CommandProcesses processes, WorkContext job)
+  private static void await(ProcessSession processes, WorkContext job)
       throws IOException, InterruptedException {
     boolean hasSucceeded = false;
     try {

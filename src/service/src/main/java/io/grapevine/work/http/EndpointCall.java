@@ -64,16 +64,12 @@ final class EndpointCall {
   private @Nullable HttpUrl accepted;
 
   EndpointCall(
-      HttpEndpoint endpoint,
-      BoundedHttpClient client,
-      EndpointSlots slots,
-      WorkContext job,
-      Content payload) {
+      HttpEndpoint endpoint, BoundedHttpClient client, EndpointSlots slots, WorkContext job) {
     this.slots = slots;
     this.endpoint = endpoint;
     this.client = client;
     this.job = job;
-    this.payload = payload;
+    this.payload = job.payload();
   }
 
   /**

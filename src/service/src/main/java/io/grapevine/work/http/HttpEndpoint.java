@@ -14,12 +14,9 @@ import org.jspecify.annotations.Nullable;
  * @param headers the headers that each request carries, such as API keys
  * @param payloadSchema the JSON Schema (draft 2020-12) of the payload, as text; {@code true} allows
  *     any JSON
- * @param resultSchema the JSON Schema of the result, which is informational and not enforced
  * @param enforcesSchema false if the endpoint checks its payloads itself
  * @param example a valid payload; null if there is none
  * @param concurrency the number of concurrent jobs; 0 to let the worker find the best number
- * @param sharesWorkspace whether files are exchanged as paths instead of content. True only for
- *     Python processes started by this peer, since a path can refer to any file on this machine
  */
 public record HttpEndpoint(
     WorkType type,
@@ -27,11 +24,9 @@ public record HttpEndpoint(
     Map<String, String> headers,
     String description,
     String payloadSchema,
-    String resultSchema,
     boolean enforcesSchema,
     @Nullable String example,
-    int concurrency,
-    boolean sharesWorkspace) {
+    int concurrency) {
 
   private static final Pattern HEADER_NAME = Pattern.compile("[!#$%&'*+.^_`|~0-9A-Za-z-]+");
   private static final Pattern HEADER_VALUE = Pattern.compile("[\\x20-\\x7e\\t]*");

@@ -3,7 +3,6 @@ package io.grapevine.work.http;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.files.DiskFullException;
-import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.WorkType;
@@ -12,7 +11,6 @@ import io.grapevine.job.data.Digest;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirements;
-import io.grapevine.work.DeclaredOptions;
 import io.grapevine.work.ReadinessReporter;
 import io.grapevine.work.WorkContext;
 import io.grapevine.work.WorkFailedException;
@@ -35,7 +33,6 @@ public final class HttpForwardHandler implements ReadinessReporter {
   private final BoundedHttpClient client;
   private final EndpointHealth health;
   private final EndpointSlots slots;
-  private final DeclaredOptions options;
 
   /** A hash of the payload schema, used to distinguish it from other workers' schemas. */
   private final String schemaVersion;
@@ -47,14 +44,9 @@ public final class HttpForwardHandler implements ReadinessReporter {
    * @param client the HTTP client, which may be shared between handlers
    * @param slots the slots shared by the handlers whose endpoints have the same URL
    */
-  public HttpForwardHandler(
-      HttpEndpoint endpoint,
-      BoundedHttpClient client,
-      EndpointSlots slots,
-      DeclaredOptions options) {
-    this.options = options;
+  public HttpForwardHandler(HttpEndpoint endpoint, BoundedHttpClient client, EndpointSlots slots) {
     this.slots = slots;
-    this.schemaVersion = Digest.of(endpoint.payloadSchema().getBytes(UTF_8)).hex().substring(0, 16);
+    this.schemaVersion = Failure.schemaVersion(endpoint.payloadSchema());
     this.ready =
         new Readiness(
                 new Attributes(new TreeMap<>(Map.of(Failure.SCHEMA_ATTRIBUTE, schemaVersion))))
@@ -80,11 +72,6 @@ public final class HttpForwardHandler implements ReadinessReporter {
   }
 
   @Override
-  public String resultSchema() {
-    return endpoint.resultSchema();
-  }
-
-  @Override
   public @Nullable String example() {
     return endpoint.example();
   }
@@ -92,11 +79,6 @@ public final class HttpForwardHandler implements ReadinessReporter {
   @Override
   public boolean enforcesSchema() {
     return endpoint.enforcesSchema();
-  }
-
-  @Override
-  public DeclaredOptions options() {
-    return options;
   }
 
   @Override
@@ -135,8 +117,7 @@ public final class HttpForwardHandler implements ReadinessReporter {
   }
 
   private WorkResult forward(WorkContext job) throws InterruptedException {
-    Content payload = endpoint.sharesWorkspace() ? PathMessages.payload(job) : job.payload();
-    EndpointCall call = new EndpointCall(endpoint, client, slots, job, payload);
+    EndpointCall call = new EndpointCall(endpoint, client, slots, job);
     EndpointResponse response;
     try {
       response = call.await();
@@ -151,10 +132,7 @@ public final class HttpForwardHandler implements ReadinessReporter {
     health.reached();
     breaker.answered(job.attempt().job());
     if (response.isSuccess()) {
-      return new WorkResult(
-          endpoint.sharesWorkspace()
-              ? PathMessages.result(response.content(), job.workspace())
-              : response.content());
+      return new WorkResult(response.content());
     }
     JsonNode body = response.json();
     job.log(body.path("log").stringValue(""));

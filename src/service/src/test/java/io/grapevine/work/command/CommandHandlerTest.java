@@ -12,6 +12,7 @@ import io.grapevine.job.FailureCode;
 import io.grapevine.job.WorkType;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.job.selection.Requirements;
+import io.grapevine.os.GpuPool;
 import io.grapevine.testing.DamagedSource;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.work.TestContext;
@@ -23,6 +24,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.FutureTask;
 import java.util.regex.Matcher;
@@ -383,6 +385,7 @@ class CommandHandlerTest {
   }
 
   private CommandHandler handler(String... arguments) {
-    return new CommandHandler(new WorkType("test"), List.of(arguments), 1, folder);
+    return new CommandHandler(
+        new WorkType("test"), List.of(arguments), 1, folder, new GpuPool(List.of(), Map.of()));
   }
 }

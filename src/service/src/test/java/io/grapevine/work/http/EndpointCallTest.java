@@ -13,7 +13,6 @@ import io.grapevine.job.Progress;
 import io.grapevine.job.selection.Readiness;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.testing.RawServer;
-import io.grapevine.work.DeclaredOptions;
 import io.grapevine.work.TestContext;
 import io.grapevine.work.WorkContext;
 import io.grapevine.work.WorkFailedException;
@@ -75,8 +74,7 @@ class EndpointCallTest {
   private Content run(WorkContext job) throws Exception {
     HttpEndpoint endpoint =
         HttpForwardHandlerTest.endpoint(server.url("/a/work?x"), Map.of("X-Api-Key", "secret"));
-    return new HttpForwardHandler(
-            endpoint, client, new EndpointSlots(endpoint, client), DeclaredOptions.NONE)
+    return new HttpForwardHandler(endpoint, client, new EndpointSlots(endpoint, client))
         .run(job)
         .content();
   }
@@ -199,7 +197,7 @@ class EndpointCallTest {
     EndpointSlots slots = new EndpointSlots(endpoint, client);
     answers.add("200 OK\nGrapevine-Slots: 1");
 
-    new HttpForwardHandler(endpoint, client, slots, DeclaredOptions.NONE).run(TestContext.of("{}"));
+    new HttpForwardHandler(endpoint, client, slots).run(TestContext.of("{}"));
     assertThat(slots.limit(Readiness.READY).slots()).isOne();
 
     answers.add(
@@ -219,7 +217,7 @@ class EndpointCallTest {
     EndpointSlots slots = new EndpointSlots(endpoint, client);
     answers.add("200 OK\nGrapevine-Slots: " + number);
 
-    new HttpForwardHandler(endpoint, client, slots, DeclaredOptions.NONE).run(TestContext.of("{}"));
+    new HttpForwardHandler(endpoint, client, slots).run(TestContext.of("{}"));
 
     assertThat(slots.limit(Readiness.READY)).isEqualTo(Readiness.READY);
   }

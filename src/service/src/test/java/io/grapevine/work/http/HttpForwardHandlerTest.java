@@ -16,7 +16,6 @@ import io.grapevine.job.data.Bytes;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.testing.RawServer;
 import io.grapevine.testing.Runners;
-import io.grapevine.work.DeclaredOptions;
 import io.grapevine.work.Runs;
 import io.grapevine.work.TestContext;
 import io.grapevine.work.WorkFailedException;
@@ -31,8 +30,6 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -46,7 +43,6 @@ import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -78,13 +74,11 @@ class HttpForwardHandlerTest {
 
   private HttpForwardHandler handler(String url) {
     HttpEndpoint endpoint = endpoint(url, Map.of("X-Api-Key", "secret"));
-    return new HttpForwardHandler(
-        endpoint, client, new EndpointSlots(endpoint, client), DeclaredOptions.NONE);
+    return new HttpForwardHandler(endpoint, client, new EndpointSlots(endpoint, client));
   }
 
   static HttpEndpoint endpoint(String url, Map<String, String> headers) {
-    return new HttpEndpoint(
-        TYPE, HttpUrl.parse(url), headers, "Shortens.", "true", "{}", true, "1", 2, false);
+    return new HttpEndpoint(TYPE, HttpUrl.parse(url), headers, "Shortens.", "true", true, "1", 2);
   }
 
   private void answer(int status, String type, byte[] body) {
@@ -107,28 +101,6 @@ class HttpForwardHandlerTest {
     answer(200, "text/event-stream; charset=utf-8", "data: 1\n\n".getBytes(UTF_8));
     WorkResult result = handler(url().toString()).run(TestContext.of("{}"));
     assertThat(result.content().bytes().text()).isEqualTo("data: 1\n\n");
-  }
-
-  @Test
-  void ordinaryEndpointCannotNameAFile(@TempDir Path folder) throws Exception {
-    Path secret = Files.writeString(folder.resolve("secret"), "secret");
-    byte[] message =
-        """
-        {"mediaType":"application/json","files":[{"place":"/0","name":"a","mediaType":"text/plain","path":"%s"}]}
-        [null]
-        """
-            .formatted(secret.toUri())
-            .getBytes(UTF_8);
-    answer(200, PathMessages.MEDIA_TYPE, message);
-    TestContext job = TestContext.of("{}");
-
-    Content result = handler(url().toString()).run(job).content();
-
-    assertThat(result).isEqualTo(Content.of(PathMessages.MEDIA_TYPE, message));
-    // The same answer from one of the peer's own Python processes would name the file.
-    assertThat(PathMessages.result(result, job.workspace()).files().stream())
-        .map(it -> it.blob().bytes().text())
-        .containsExactly("secret");
   }
 
   private Failure failureOf(String url) {
@@ -299,7 +271,15 @@ class HttpForwardHandlerTest {
           Runners.of(new HandlerCatalog(List.of(handler)), Map.of(TYPE, 1))) {
         runner.start(
             new StartRun(
-                Runs.assignment(1), TYPE, Runs.json("1"), Duration.ofMinutes(1), null, 1, Map.of()),
+                Runs.assignment(1),
+                TYPE,
+                Runs.json("1"),
+                Duration.ofMinutes(1),
+                null,
+                1,
+                Map.of(),
+                List.of(),
+                false),
             heard);
         asked.await();
         runner.stop(Runs.assignment(1));

@@ -8,7 +8,6 @@ import io.grapevine.job.Progress;
 import io.grapevine.job.WorkType;
 import io.grapevine.testing.DocumentedCode;
 import io.grapevine.testing.Runners;
-import io.grapevine.work.DeclaredOptions;
 import io.grapevine.work.Runs;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.work.runner.HandlerRunner;
@@ -72,9 +71,8 @@ class PythonExampleTest {
 
   private HttpForwardHandler handler(WorkType type, String url) throws Exception {
     HttpEndpoint endpoint =
-        new HttpEndpoint(type, HttpUrl.parse(url), Map.of(), "", "true", "{}", true, "1", 4, false);
-    return new HttpForwardHandler(
-        endpoint, client, new EndpointSlots(endpoint, client), DeclaredOptions.NONE);
+        new HttpEndpoint(type, HttpUrl.parse(url), Map.of(), "", "true", true, "1", 4);
+    return new HttpForwardHandler(endpoint, client, new EndpointSlots(endpoint, client));
   }
 
   @AfterAll
@@ -94,7 +92,9 @@ class PythonExampleTest {
             Duration.ofMinutes(1),
             null,
             1,
-            Map.of()),
+            Map.of(),
+            List.of(),
+            false),
         heard);
     return heard;
   }

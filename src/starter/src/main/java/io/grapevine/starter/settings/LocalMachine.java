@@ -5,6 +5,7 @@ import io.grapevine.coordination.machine.LocalHostName;
 import io.grapevine.job.message.Announcement;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.libp2p.multiformats.Multiaddr;
+import io.grapevine.os.NvidiaGpus;
 import io.grapevine.os.OperatingSystem;
 import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
@@ -17,6 +18,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.slf4j.LoggerFactory;
 
 /** Name, attributes and addresses of this machine. */
 public final class LocalMachine {
@@ -56,13 +58,30 @@ public final class LocalMachine {
     values.put("memory-mb", Long.toString(memoryBytes >> 20));
     values.put("os", OperatingSystem.CURRENT.name().toLowerCase(Locale.ROOT));
     values.put("arch", architecture());
-    values.putAll(NvidiaGpus.attributes());
+    values.putAll(gpuAttributes(NvidiaGpus.ofThisProcess()));
     values.putAll(configured);
     if (values.put("cpus", Integer.toString(processors)) != null) {
       throw new IllegalArgumentException("cpus is set by grapevine.worker.processors");
     }
     values.put("name", name);
     return new Attributes(values);
+  }
+
+  /** Different models form a list, so that a job can require one of them with {@code CONTAINS}. */
+  static Map<String, String> gpuAttributes(NvidiaGpus gpus) {
+    if (gpus.problem() != null) {
+      LoggerFactory.getLogger(LocalMachine.class).warn(gpus.problem());
+    }
+    if (gpus.devices().isEmpty()) {
+      return Map.of();
+    }
+    String models =
+        String.join(",", gpus.devices().stream().map(NvidiaGpus.Device::model).distinct().toList());
+    return Map.of(
+        "gpus",
+        Integer.toString(gpus.devices().size()),
+        "gpu-model",
+        models.substring(0, Math.min(models.length(), Attributes.MAX_VALUE_LENGTH)));
   }
 
   /**

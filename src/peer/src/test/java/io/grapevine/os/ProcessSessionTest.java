@@ -1,4 +1,4 @@
-package io.grapevine.work.command;
+package io.grapevine.os;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 @EnabledOnOs(OS.LINUX)
-class CommandProcessesTest {
+class ProcessSessionTest {
   @TempDir private Path folder;
 
   @ParameterizedTest
@@ -40,7 +40,7 @@ class CommandProcessesTest {
 
   @Test
   void closedLogEndsAReadAlthoughAProcessKeepsItOpen() throws Exception {
-    CommandProcesses processes = CommandProcesses.start(new ProcessBuilder("cat"));
+    ProcessSession processes = ProcessSession.start(new ProcessBuilder("cat"));
     var read = new FutureTask<>(processes.log()::read);
     Thread.ofPlatform().start(read);
 
@@ -55,7 +55,7 @@ class CommandProcessesTest {
     long before = openFiles();
     for (int i = 0; i < 200; i++) {
       var command = new ProcessBuilder("true").redirectInput(new File("/absent"));
-      assertThatIOException().isThrownBy(() -> CommandProcesses.start(command));
+      assertThatIOException().isThrownBy(() -> ProcessSession.start(command));
     }
 
     // Other tests in this JVM open files too.
@@ -74,7 +74,7 @@ class CommandProcessesTest {
 
     public static void main(String[] arguments) throws Exception {
       String script = "cat; (until [ -e resume ]; do sleep 0.01; done; echo late >&2) &";
-      CommandProcesses processes = CommandProcesses.start(new ProcessBuilder("sh", "-c", script));
+      ProcessSession processes = ProcessSession.start(new ProcessBuilder("sh", "-c", script));
       long children = ProcessHandle.current().children().count();
       int exitCode = processes.waitFor(_ -> new File("resume").mkdir());
       System.out.printf(

@@ -1,4 +1,4 @@
-package io.grapevine.work.command;
+package io.grapevine.os;
 
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
@@ -11,6 +11,7 @@ import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
 import java.util.Optional;
+import java.util.Set;
 
 /** The functions of the C library that make commands cheaper to run, and that the JDK lacks. */
 final class Libc {
@@ -51,9 +52,9 @@ final class Libc {
   }
 
   /** Whether getsid(2) reports another session for a process. This is false if the call fails. */
-  boolean isInOtherSession(int pid, long session) {
+  boolean isInOtherSession(int pid, Set<Long> sessions) {
     int found = call(getsid, pid);
-    return found >= 0 && found != session;
+    return found >= 0 && !sessions.contains((long) found);
   }
 
   @SuppressWarnings("restricted") // link() checks that native access is enabled

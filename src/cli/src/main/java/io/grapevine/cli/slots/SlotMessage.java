@@ -1,0 +1,100 @@
+package io.grapevine.cli.slots;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonSubTypes.Type;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import java.net.URI;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The head of a message between the worker and a slot, as {@code docs/develop/slots.md} describes
+ * it. Paths are URIs (RFC 8089), so the two sides need not have the same locale.
+ */
+@JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "is")
+@JsonSubTypes({
+  @Type(value = SlotMessage.Load.class, name = "load"),
+  @Type(value = SlotMessage.Job.class, name = "job"),
+  @Type(value = SlotMessage.Cancel.class, name = "cancel"),
+  @Type(value = SlotMessage.Ready.class, name = "ready"),
+  @Type(value = SlotMessage.NotLoaded.class, name = "not-loaded"),
+  @Type(value = SlotMessage.Log.class, name = "log"),
+  @Type(value = SlotMessage.Progress.class, name = "progress"),
+  @Type(value = SlotMessage.Result.class, name = "result"),
+  @Type(value = SlotMessage.Failure.class, name = "failure")
+})
+sealed interface SlotMessage {
+  /**
+   * Its body is that of the first slot's {@link Ready}, and is empty for that slot.
+   *
+   * @param marker what the slot writes to its output after the load and after each call
+   * @param needsGroup whether the slot has to start a process group itself
+   */
+  record Load(
+      List<String> modules, List<String> only, String marker, int maxBody, boolean needsGroup)
+      implements SlotMessage {}
+
+  /**
+   * @param id the number by which other messages refer to this attempt
+   * @param folder the attempt's folder, which exists only if the payload has files
+   * @param more whether another job of the same call follows
+   */
+  record Job(
+      long id,
+      String task,
+      String job,
+      int attempt,
+      String traceparent,
+      URI folder,
+      Value payload,
+      boolean more)
+      implements SlotMessage {}
+
+  record Cancel(long id) implements SlotMessage {}
+
+  /** Its body lets further slots load the same code, even if the files have changed. */
+  record Ready(List<TaskDescription> tasks, String version) implements SlotMessage {}
+
+  /**
+   * @param lacksLibrary whether another interpreter might help
+   */
+  record NotLoaded(String error, boolean lacksLibrary) implements SlotMessage {}
+
+  record Log(long id, String text) implements SlotMessage {}
+
+  record Progress(long id, int percent, String message) implements SlotMessage {}
+
+  record Result(long id, Value value) implements SlotMessage {}
+
+  record Failure(long id, Cause cause, String error, String trace) implements SlotMessage {}
+
+  /**
+   * A payload or a result. Its bytes are the message's body.
+   *
+   * @param body the file that has those bytes instead, if they are too many; otherwise null
+   */
+  record Value(String mediaType, List<File> files, @Nullable URI body) {}
+
+  /**
+   * @param place the JSON pointer of the file within its value
+   */
+  record File(String place, String name, String mediaType, URI path) {}
+
+  enum Cause {
+    /** The task has thrown, which may have left threads or broken connections behind. */
+    @JsonProperty("exception")
+    EXCEPTION,
+    /** The task has returned an error for one job of a call. */
+    @JsonProperty("returned-error")
+    RETURNED_ERROR,
+    @JsonProperty("bad-input")
+    BAD_INPUT,
+    @JsonProperty("mismatch")
+    MISMATCH,
+    @JsonProperty("bad-result")
+    BAD_RESULT,
+    @JsonProperty("not-started")
+    NOT_STARTED
+  }
+}

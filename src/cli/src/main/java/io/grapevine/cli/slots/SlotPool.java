@@ -1,0 +1,318 @@
+package io.grapevine.cli.slots;
+
+import static java.util.Objects.requireNonNull;
+
+import io.grapevine.cli.slots.Slot.Seat;
+import io.grapevine.cli.slots.SlotJob.Outcome;
+import io.grapevine.job.JobId;
+import io.grapevine.limits.Backoff;
+import io.grapevine.limits.BoundedMap;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/**
+ * The slots of one task, or those that tasks share. It gives jobs to them, and replaces each that
+ * exits. Thread-safe.
+ *
+ * <p>The pool takes only as many jobs as its usable slots are meant for, and returns the others to
+ * their requesters. So a job waits here only for calls that are already running, each of which has
+ * a timeout. Usually it does not wait at all. It does if its task takes lists, and the next free
+ * slot then gets all jobs that are there. It also does if it was lost in the crash of a shared
+ * process: it may have been the cause, so it waits until it can run alone.
+ */
+final class SlotPool {
+  private static final Backoff FIRST_BACKOFF =
+      new Backoff(Duration.ofSeconds(1), Duration.ofMinutes(1));
+  private static final int MAX_SUSPECTS = 10_000;
+
+  private final List<Place> places;
+  private final Rules rules;
+  private final Starter starter;
+  private final WorkerOutput output;
+
+  private final Deque<SlotJob> waiting = new ArrayDeque<>();
+  private final Map<SlotJob, Call> running = new HashMap<>();
+  private final Set<JobId> suspects = Collections.newSetFromMap(new BoundedMap<>(MAX_SUSPECTS));
+  private boolean isClosed;
+  private volatile String obstacle;
+
+  /**
+   * @param jobs how many jobs the pool takes for each usable slot
+   * @param calls how many calls a slot runs at once
+   * @param maxJobs the number of jobs after which a slot is replaced; 0 for no limit
+   * @param importing what to tell requesters while a slot is being replaced
+   */
+  record Rules(int jobs, int calls, int maxJobs, String importing) {}
+
+  @FunctionalInterface
+  interface Starter {
+    /** Returns a slot that has loaded the current code. */
+    Slot start(Seat seat) throws IOException;
+  }
+
+  /**
+   * A seat and its latest slot. The counts include the slots before that one, which may be
+   * finishing their jobs after a reload. So no two jobs have the same seat unless their task allows
+   * it.
+   */
+  private static final class Place {
+    final Seat seat;
+    volatile Slot slot;
+    int calls;
+    int jobs;
+    int jobsOfSlot;
+    boolean isExclusive;
+    boolean isBeingReplaced;
+
+    Place(Seat seat, Slot slot) {
+      this.seat = seat;
+      this.slot = slot;
+    }
+  }
+
+  /**
+   * @param open the jobs that have not ended
+   * @param wanted those of them that are not cancelled
+   */
+  private record Call(
+      Place place, Slot slot, long startNanos, int size, Set<SlotJob> open, Set<SlotJob> wanted) {}
+
+  /**
+   * @param slots one for each seat
+   */
+  SlotPool(
+      List<Seat> seats, Supplier<Slot> slots, Rules rules, Starter starter, WorkerOutput output) {
+    this.places = seats.stream().map(it -> new Place(it, slots.get())).toList();
+    this.rules = rules;
+    this.starter = starter;
+    this.output = output;
+    this.obstacle = rules.importing();
+    places.forEach(it -> seat(it, it.slot));
+  }
+
+  /** The number of jobs that the pool takes while all its slots are usable. */
+  int size() {
+    return places.size() * rules.jobs();
+  }
+
+  /** The number of jobs that the pool takes now. This never blocks. */
+  int usableSize() {
+    return rules.jobs() * (int) places.stream().filter(it -> it.slot.isUsable()).count();
+  }
+
+  /** Why slots are missing. */
+  String obstacle() {
+    return obstacle;
+  }
+
+  // Jobs
+
+  /** Starts, queues or ends the job. */
+  synchronized void submit(SlotJob job) {
+    waiting.add(job);
+    dispatch();
+  }
+
+  private void dispatch() {
+    while (!waiting.isEmpty() && startCall(waiting.getFirst())) {
+      waiting.removeIf(running::containsKey);
+    }
+    if (!waiting.isEmpty()) {
+      int spare =
+          places.stream()
+              .filter(it -> it.slot.isUsable())
+              .mapToInt(it -> rules.jobs() - it.jobs)
+              .sum();
+      while (waiting.size() > Math.max(0, spare)) {
+        waiting.removeLast().end(new Outcome.NotStarted(obstacle));
+      }
+    }
+  }
+
+  /** Returns false if the job has to wait. Those behind it then wait too, or it might starve. */
+  private boolean startCall(SlotJob first) {
+    boolean isAlone = suspects.contains(first.jobId());
+    Place place = null;
+    for (Place it : places) {
+      boolean isFree =
+          it.slot.isUsable() && !it.isExclusive && it.calls < (isAlone ? 1 : rules.calls());
+      place = isFree && (place == null || it.calls < place.calls) ? it : place;
+    }
+    if (place == null) {
+      return false;
+    }
+    List<SlotJob> jobs =
+        first.mayShareCall()
+            ? waiting.stream()
+                .filter(SlotJob::mayShareCall)
+                .limit(first.task.maxBatchSize())
+                .toList()
+            : List.of(first);
+    if (place.slot.call(jobs, this::ended)) {
+      Call call =
+          new Call(
+              place,
+              place.slot,
+              System.nanoTime(),
+              jobs.size(),
+              new HashSet<>(jobs),
+              new HashSet<>(jobs));
+      place.calls++;
+      place.jobs += jobs.size();
+      place.jobsOfSlot += jobs.size();
+      place.isExclusive = isAlone;
+      for (SlotJob job : jobs) {
+        running.put(job, call);
+        job.turn.countDown();
+      }
+    }
+    return true;
+  }
+
+  private synchronized void ended(SlotJob job, Outcome outcome) {
+    Call call = requireNonNull(running.remove(job));
+    Place place = call.place();
+    call.open().remove(job);
+    call.wanted().remove(job);
+    place.jobs--;
+    if (call.open().isEmpty()) {
+      place.calls--;
+      place.isExclusive = false;
+    }
+    if (outcome instanceof Outcome.Answered) {
+      suspects.remove(job.jobId());
+    } else if (outcome instanceof Outcome.Crashed && isShared()) {
+      suspects.add(job.jobId());
+    }
+    boolean isWornOut = rules.maxJobs() > 0 && place.jobsOfSlot >= rules.maxJobs();
+    if (!call.slot().isUsable() || isWornOut || isSpoiled(call.slot(), job, outcome)) {
+      call.slot().retire();
+      if (isShared() && !call.slot().isIdle()) {
+        replace(place, call.slot()); // Its last job may take long.
+      }
+    }
+    dispatch();
+    job.end(outcome);
+  }
+
+  private boolean isShared() {
+    return rules.calls() > 1;
+  }
+
+  /** An exception may have left threads, locks or a broken connection behind for the next job. */
+  private boolean isSpoiled(Slot slot, SlotJob job, Outcome outcome) {
+    return outcome instanceof Outcome.Answered(var frame)
+        && frame.head() instanceof SlotMessage.Failure failure
+        && failure.cause() == SlotMessage.Cause.EXCEPTION
+        && !isShared()
+        && !slot.task(job.task.name()).keepSlot();
+  }
+
+  /**
+   * Cancels a job. Its call goes on if another job wants that. Signals are sent under the lock, so
+   * that they cannot hit the slot's next job.
+   *
+   * @return whether the job's own code is being interrupted, which then says where it was
+   */
+  synchronized boolean cancel(SlotJob job) {
+    Call call = running.get(job);
+    if (call == null) {
+      waiting.remove(job);
+      job.end(new Outcome.NotStarted("the job was cancelled"));
+    } else if (isShared()) {
+      call.slot().cancel(job);
+    } else if (call.wanted().remove(job) && call.wanted().isEmpty()) {
+      call.slot().interrupt(job, Duration.ofNanos(System.nanoTime() - call.startNanos()));
+    }
+    dispatch();
+    return call != null && call.size() == 1;
+  }
+
+  synchronized void dumpStacks(SlotJob job) {
+    Call call = running.get(job);
+    if (call != null) {
+      call.slot().dumpStacks();
+    }
+  }
+
+  // Slots
+
+  /** Gives all new jobs to these slots, one for each seat. Running jobs finish where they are. */
+  synchronized void reload(Supplier<Slot> slots) {
+    for (Place place : places) {
+      place.slot.retire();
+      seat(place, slots.get());
+    }
+    dispatch();
+  }
+
+  /** Retires all slots for good. */
+  synchronized void close() {
+    isClosed = true;
+    places.forEach(it -> it.slot.retire());
+    dispatch();
+  }
+
+  private synchronized void seat(Place place, Slot slot) {
+    place.slot = slot;
+    place.jobsOfSlot = 0;
+    place.isBeingReplaced = false;
+    obstacle = rules.importing();
+    var _ = slot.ended.thenRun(() -> replace(place, slot));
+  }
+
+  private synchronized void replace(Place place, Slot old) {
+    if (needsSuccessor(place, old) && !place.isBeingReplaced) {
+      place.isBeingReplaced = true;
+      Thread.ofPlatform().daemon().name("grapevine-slot-start").start(() -> keepTrying(place, old));
+    }
+  }
+
+  private synchronized boolean needsSuccessor(Place place, Slot old) {
+    return !isClosed && place.slot == old;
+  }
+
+  /** An import can fail for a while, for example while a database is down. */
+  private void keepTrying(Place place, Slot old) {
+    for (Backoff next = FIRST_BACKOFF; needsSuccessor(place, old); next = next.next()) {
+      try {
+        succeed(place, old, starter.start(place.seat));
+      } catch (IOException failed) {
+        obstacle = String.valueOf(failed.getMessage()).replaceFirst("\\.$", "");
+        if (!pause(place, old, failed, next.delay())) {
+          return;
+        }
+      }
+    }
+  }
+
+  private boolean pause(Place place, Slot old, IOException failed, Duration delay) {
+    try {
+      if (needsSuccessor(place, old)) {
+        output.report("%s Retrying in %s s.".formatted(failed.getMessage(), delay.toSeconds()));
+        Thread.sleep(delay);
+      }
+      return true;
+    } catch (InterruptedException _) {
+      return false;
+    }
+  }
+
+  private synchronized void succeed(Place place, Slot old, Slot successor) {
+    if (needsSuccessor(place, old)) {
+      seat(place, successor);
+      dispatch();
+    } else {
+      successor.stop();
+    }
+  }
+}

@@ -1,0 +1,100 @@
+"""Runs the jobs of a task with `jobs_per_slot` side by side, as coroutines on one event loop."""
+
+import asyncio
+import contextlib
+import io
+import sys
+import threading
+from collections.abc import Awaitable, Callable
+from typing import Any
+
+from grapevine._messages import Call, Connection, Failure, Message
+from grapevine._paths import add_suffixes, read_job
+from grapevine._running import failure_of, job, run
+from grapevine._tasks import declared
+
+MAX_LOG_PIECE = 1 << 20
+
+
+class _JobOutput(io.FileIO):
+    """Sends what a job in a shared process writes to that job's log. All else goes to the descriptor."""
+
+    def __init__(self, descriptor: int, connection: Connection) -> None:
+        super().__init__(descriptor, "w", closefd=False)
+        self._connection = connection
+
+    def write(self, data: Any) -> int:
+        if not (job._is_shared and (call := job._call)):
+            return super().write(data)
+        text = bytes(data).decode(errors="replace")
+        for start in range(0, len(text), MAX_LOG_PIECE):
+            self._connection.send(
+                ({"is": "log", "id": call.id, "text": text[start : start + MAX_LOG_PIECE]}, b"")
+            )
+        return memoryview(data).nbytes
+
+
+def route_output(connection: Connection) -> None:
+    """Replaces stdout and stderr. It must precede the import, at which log handlers remember them."""
+    sys.stdout, sys.stderr = (
+        io.TextIOWrapper(_JobOutput(it, connection), "utf-8", "backslashreplace", write_through=True)
+        for it in (1, 2)
+    )
+
+
+class SharedSlot:
+    def __init__(
+        self, connection: Connection, loop: asyncio.AbstractEventLoop, answer: Callable[[Call, Any], None]
+    ) -> None:
+        self._connection, self._loop, self._answer = connection, loop, answer
+        self._tasks: dict[int, asyncio.Task[Any]] = {}
+        self._is_stopped = False
+
+    def serve(self, first: Call) -> None:
+        """Runs jobs until the worker stops this slot."""
+        job._is_shared = True
+        self._start(first)
+        (reader := threading.Thread(target=self._read, daemon=True)).start()
+        while self._tasks or not self._is_stopped:
+            # A coroutine that raises one of these also ends the loop, but its exception has been recorded.
+            with contextlib.suppress(SystemExit, KeyboardInterrupt):
+                self._loop.run_forever()
+        reader.join()
+
+    def _read(self) -> None:
+        while message := self._connection.receive():
+            self._loop.call_soon_threadsafe(self._handle, message)
+        self._loop.call_soon_threadsafe(self._stop)
+
+    def _handle(self, message: Message) -> None:
+        if message[0]["is"] == "job":
+            self._start(read_job(*message))
+        elif task := self._tasks.get(message[0]["id"]):
+            task.cancel()
+
+    def _start(self, call: Call) -> None:
+        self._tasks[call.id] = task = self._loop.create_task(_perform(call))
+        task.add_done_callback(lambda _: self._end(call))
+
+    def _end(self, call: Call) -> None:
+        task = self._tasks.pop(call.id)
+        self._answer(call, Failure("The job was cancelled.") if task.cancelled() else task.result())
+        if self._is_stopped and not self._tasks:
+            self._loop.stop()
+
+    def _stop(self) -> None:
+        self._is_stopped = True
+        for task in self._tasks.values():
+            task.cancel()
+        self._loop.stop()
+
+
+async def _perform(call: Call) -> Any:
+    async def finish(awaitable: Awaitable[Any]) -> Any:
+        return await awaitable
+
+    try:
+        add_suffixes(call)
+        return await run(declared[call.task]._signature(), call, finish)
+    except BaseException as error:  # A CancelledError shows where the coroutine was suspended.
+        return failure_of(error)
