@@ -454,6 +454,76 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
+  /api/v1/jobs/results:
+    post:
+      operationId: findJobResults
+      tags: [jobs]
+      summary: Fetch the results of many jobs
+      description: >-
+        Lists those of up to 1 000 jobs that have finished or are missing, and ends the page at about 1 MiB. Omit those
+        jobs from the next request. With Prefer: wait, the call waits until there is at least one. It is read-only.
+      security: [{key: [read]}]
+      parameters:
+        - $ref: "#/components/parameters/PreferWait"
+      requestBody:
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/JobIds"}
+            examples:
+              oneJob:
+                summary: One job
+                value: {ids: ["01a2cf58-425f-72bb-a40b-1e45c6634f66"]}
+        required: true
+      responses:
+        "200":
+          description: The finished and missing jobs.
+          headers:
+            Preference-Applied:
+              description: "With Prefer: wait, the maximum wait that the peer applied; absent if it did not wait."
+              schema: {type: string}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/JobResults"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "413": {$ref: "#/components/responses/ContentTooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/jobs/bulk/release:
+    post:
+      operationId: releaseJobsById
+      tags: [jobs]
+      summary: Release many jobs by id
+      description: Releases up to 1 000 jobs in one transaction, each as releaseJob does.
+      security: [{key: [submit]}]
+      requestBody:
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/JobIds"}
+            examples:
+              oneJob:
+                summary: One job
+                value: {ids: ["01a2cf58-425f-72bb-a40b-1e45c6634f66"]}
+        required: true
+      responses:
+        "200":
+          description: All jobs are released, except for the skipped ones.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/ReleasedJobs"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "413": {$ref: "#/components/responses/ContentTooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
   /api/v1/jobs/finished:
     post:
       operationId: findFinishedJobs
@@ -3276,12 +3346,49 @@ components:
 
     JobIds:
       type: object
-      description: The ids of the jobs to check.
+      description: The ids of jobs.
       properties:
         ids: {type: array, maxItems: 1000, items: {type: string, format: uuid}}
       required: [ids]
       additionalProperties: false
       example: {ids: ["01a2cf58-425f-72bb-a40b-1e45c6634f66"]}
+    JobResults:
+      type: object
+      description: Jobs that have finished or are missing, in the order of the request.
+      properties:
+        items:
+          type: array
+          items:
+            type: object
+            description: An item with only an id is a job that the store does not have, or that belongs to another client.
+            properties:
+              id: {type: string, format: uuid}
+              result:
+                description: >-
+                  The result, which may be null. Present if the job has succeeded without children, and its result is
+                  JSON of at most 64 KiB without files.
+              job:
+                description: Any other finished job, as getJob shows it.
+                $ref: "#/components/schemas/Job"
+            required: [id]
+        more: {type: boolean, description: Whether the page ended before the last finished job.}
+      required: [items, more]
+      example: {items: [{id: "01a2cf58-425f-72bb-a40b-1e45c6634f66", result: {count: 3}}], more: false}
+    ReleasedJobs:
+      type: object
+      description: The result of a release by id.
+      properties:
+        skipped:
+          type: array
+          description: The jobs that were not released, because they are unfinished, children, missing or another client's.
+          items:
+            type: object
+            properties:
+              id: {type: string, format: uuid}
+              detail: {type: string, description: The reason.}
+            required: [detail, id]
+      required: [skipped]
+      example: {skipped: []}
     FinishedJobs:
       type: object
       description: Jobs that have finished, in the order of the request.

@@ -124,7 +124,8 @@ class SwaggerUiIT {
       assertThat(bulk.path("items"))
           .isNotEmpty()
           .allSatisfy(job -> awaitSuccess("/api/v1/jobs/" + job.path("id").asString()));
-    } else if (!operation.matches(".*(putSchedule|changeQueue|findFinishedJobs)")) {
+    } else if (!operation.matches(
+        ".*(putSchedule|changeQueue|findFinishedJobs|findJobResults|releaseJobsById)")) {
       awaitSuccess(browser.textOf(answer).replaceFirst("(?s).*\\slocation: (\\S+).*", "$1"));
     }
     browser.clickOn(operation + " .btn-clear");

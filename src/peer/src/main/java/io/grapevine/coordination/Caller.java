@@ -25,6 +25,11 @@ public record Caller(@Nullable String name, boolean isAdministrator) {
 
   /** Whether the client may read and change the job. */
   public boolean mayUse(JobSpec job) {
-    return isAdministrator || job.client().equals(name);
+    return mayUseJobsOf(job.client());
+  }
+
+  /** Whether the client may read and change the jobs that the given client has submitted. */
+  public boolean mayUseJobsOf(String submitter) {
+    return isAdministrator || submitter.equals(name);
   }
 }

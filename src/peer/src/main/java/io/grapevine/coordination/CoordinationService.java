@@ -116,6 +116,13 @@ public interface CoordinationService {
       throws InterruptedException;
 
   /**
+   * Like {@link #await(JobId, Duration, BooleanSupplier)}, but waits until any of the given
+   * distinct jobs has finished or is missing.
+   */
+  void awaitAny(List<JobId> ids, Duration limit, BooleanSupplier isAbandoned)
+      throws InterruptedException;
+
+  /**
    * Per-minute statistics for the last hour, oldest first. Minutes in which this process was not
    * running are omitted.
    */

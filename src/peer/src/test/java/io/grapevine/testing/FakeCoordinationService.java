@@ -370,6 +370,11 @@ public final class FakeCoordinationService
   }
 
   @Override
+  public void awaitAny(List<JobId> ids, Duration limit, BooleanSupplier isAbandoned) {
+    throw new UnsupportedOperationException("BulkTest waits at a real peer");
+  }
+
+  @Override
   public JobTrees trees() {
     return trees;
   }

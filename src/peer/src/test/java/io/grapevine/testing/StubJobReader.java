@@ -3,15 +3,18 @@ package io.grapevine.testing;
 import io.grapevine.coordination.queue.StoredQueue;
 import io.grapevine.coordination.store.AttemptLogs;
 import io.grapevine.coordination.store.JobFiles;
+import io.grapevine.coordination.store.JobHead;
 import io.grapevine.coordination.store.JobReader;
 import io.grapevine.coordination.store.JobSeries;
 import io.grapevine.coordination.store.SharedStore;
 import io.grapevine.coordination.tree.JobTrees;
 import io.grapevine.job.CallbackStatus;
+import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -34,6 +37,21 @@ public interface StubJobReader extends JobReader {
         .filter(job -> !job.status().isFinal())
         .map(Job::id)
         .collect(Collectors.toSet());
+  }
+
+  @Override
+  default List<JobHead> heads(List<JobId> ids) {
+    return findAll(ids).stream()
+        .map(
+            it ->
+                new JobHead(
+                    it.id(), it.spec().client(), it.spec().parent(), it.status(), false, 0, 0))
+        .toList();
+  }
+
+  @Override
+  default Map<JobId, Content> plainResults(List<JobId> ids) {
+    return Map.of();
   }
 
   @Override

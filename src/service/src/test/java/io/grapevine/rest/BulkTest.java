@@ -29,6 +29,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.SpringApplication;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.jdbc.core.simple.JdbcClient;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -101,6 +103,87 @@ class BulkTest {
     expect(400, post("ada", "jobs/finished", "{'ids':['seven']}"));
     expect(400, post("ada", "jobs/finished", "{'ids':[null]}"));
     assertThat(ids(expect(200, post("ada", "jobs/finished", "{'ids':[]}")))).isEmpty();
+  }
+
+  @Test
+  void resultsComeInTheOrderAskedAndOnlyPlainOnesAreBrief() {
+    String large = "{'type':'echo','payload':'%s'}".formatted("x".repeat(70_000));
+    List<String> jobs = List.of(ECHO, "{'type':'echo','payload':null}", large, LATER, LATER);
+    List<String> ids = ids(expect(202, post("ada", "jobs/bulk", bulk(jobs))));
+    ids.subList(0, 3).forEach(BulkTest::result);
+    expect(202, post("ada", "jobs/" + ids.get(3) + "/cancel", ""));
+    String unknown = UUID.randomUUID().toString();
+    List<String> asked = List.of(ids.get(3), unknown, ids.get(2), ids.get(1), ids.get(0));
+
+    JsonNode answer =
+        expect(
+            200,
+            post(
+                "ada",
+                "jobs/results",
+                idList(Stream.of(ids.subList(4, 5), asked, asked).flatMap(List::stream).toList())));
+
+    assertThat(SCHEMAS.errors("JobResults", answer.toString())).isEmpty();
+    assertThat(ids(answer)).isEqualTo(asked);
+    assertThat(answer.path("items"))
+        .map(it -> String.join(" ", it.propertyNames()))
+        .containsExactly("id job", "id", "id job", "id result", "id result");
+    assertThat(answer.at("/items/0/job/failure/code").asString()).isEqualTo("CANCELLED");
+    assertThat(answer.at("/items/4/result").asInt()).isEqualTo(1);
+  }
+
+  @Test
+  void resultsEndTheirPageBySize() {
+    String job = "{'type':'echo','payload':'%s'}".formatted("x".repeat(60_000));
+    List<String> ids = ids(expect(202, post("ada", "jobs/bulk", copies(20, job))));
+    ids.forEach(BulkTest::result);
+
+    JsonNode first = expect(200, post("ada", "jobs/results", idList(ids)));
+    JsonNode rest = expect(200, post("ada", "jobs/results", idList(ids.subList(18, 20))));
+
+    assertThat(Stream.of(first, rest))
+        .map(BulkTest::ids)
+        .containsExactly(ids.subList(0, 18), ids.subList(18, 20));
+    assertThat(Stream.of(first, rest))
+        .map(it -> it.path("more").asBoolean())
+        .containsExactly(true, false);
+  }
+
+  @Test
+  void resultsWaitUntilAnyListedJobHasFinished() {
+    String soon = "{'type':'echo','payload':1,'delay':'1s'}";
+    List<String> ids = ids(expect(202, post("ada", "jobs/bulk", bulk(List.of(LATER, soon)))));
+
+    var call = send(to("ada", "jobs/results").header("Prefer", "wait=25").POST(json(idList(ids))));
+
+    assertThat(ids(expect(200, call))).containsExactly(ids.getLast());
+  }
+
+  @Test
+  void jobsOfAnotherClientAreNeitherShownNorReleased() {
+    List<String> ids = ids(expect(202, post("ada", "jobs/bulk", bulk(List.of(ECHO, LATER)))));
+    var _ = result(ids.getFirst());
+
+    JsonNode shown = expect(200, post("bob", "jobs/results", idList(ids)));
+    JsonNode foreign = expect(200, post("bob", "jobs/bulk/release", idList(ids)));
+
+    assertThat(shown.path("items")).hasSize(2).allMatch(it -> it.size() == 1);
+    assertThat(foreign.findValuesAsString("detail"))
+        .hasSize(2)
+        .allMatch(it -> it.contains("does not have"));
+    assertThat(isReleased(ids.getFirst())).isFalse();
+  }
+
+  @Test
+  void releaseByIdSkipsUnfinishedJobs() {
+    List<String> ids = ids(expect(202, post("ada", "jobs/bulk", bulk(List.of(ECHO, LATER)))));
+    var _ = result(ids.getFirst());
+
+    JsonNode answer = expect(200, post("ada", "jobs/bulk/release", idList(ids)));
+
+    assertThat(SCHEMAS.errors("ReleasedJobs", answer.toString())).isEmpty();
+    assertThat(answer.findValuesAsString("id")).containsExactly(ids.getLast());
+    assertThat(ids).map(BulkTest::isReleased).containsExactly(true, false);
   }
 
   @Test
@@ -247,6 +330,20 @@ class BulkTest {
 
   private static String bulk(List<String> jobs) {
     return "{'jobs':[" + String.join(",", jobs) + "]}";
+  }
+
+  private static String idList(List<String> ids) {
+    return "{'ids':['" + String.join("','", ids) + "']}";
+  }
+
+  /** Reads the store, because the API does not show whether a job is released. */
+  private static boolean isReleased(String id) {
+    String url = peer.getEnvironment().getRequiredProperty("grapevine.storage.url");
+    return JdbcClient.create(new DriverManagerDataSource(url))
+        .sql("SELECT released IS NOT NULL FROM jobs WHERE id = unhex(?, '-')")
+        .param(id)
+        .query(Boolean.class)
+        .single();
   }
 
   private static String copies(int count, String job) {

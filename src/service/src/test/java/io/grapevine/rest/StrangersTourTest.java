@@ -59,6 +59,7 @@ class StrangersTourTest extends RestTest {
           "runJobNow",
           "releaseJob",
           "releaseJobs",
+          "releaseJobsById",
           "runSchedule",
           "putSchedule",
           "deleteSchedule");
@@ -72,8 +73,8 @@ class StrangersTourTest extends RestTest {
       if (SUBMITTING.contains(operation)) {
         return "submit";
       }
-      if (operation.equals("findFinishedJobs")) {
-        // This query is a POST only because its ids do not fit into a URL.
+      if (operation.matches("findFinishedJobs|findJobResults")) {
+        // These queries are POSTs only because their ids do not fit into a URL.
         return "read";
       }
       return (method.equals("GET") && !operation.isEmpty()) || path.startsWith("/api/v1/session/")

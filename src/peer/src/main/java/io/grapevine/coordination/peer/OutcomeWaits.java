@@ -21,6 +21,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Gatherers;
 
 /** Lets clients wait until a job's outcome is durable, including after a cancellation. */
@@ -140,22 +142,52 @@ final class OutcomeWaits implements AutoCloseable {
   /** See {@link CoordinationService#await}. */
   Optional<Job> await(JobId id, Duration limit, BooleanSupplier isAbandoned)
       throws InterruptedException {
+    return await(
+        List.of(id),
+        () -> store.find(id),
+        job -> job.isEmpty() || isOver(job.get()),
+        limit,
+        isAbandoned);
+  }
+
+  /** See {@link CoordinationService#awaitAny}. */
+  void awaitAny(List<JobId> ids, Duration limit, BooleanSupplier isAbandoned)
+      throws InterruptedException {
+    var _ =
+        await(
+            ids,
+            () -> store.unfinishedAmong(ids),
+            left -> left.size() < ids.size(),
+            limit,
+            isAbandoned);
+  }
+
+  /** Reads a state whenever one of the jobs may have finished, and returns the last one. */
+  private <T> T await(
+      List<JobId> ids,
+      Supplier<T> read,
+      Predicate<T> isDone,
+      Duration limit,
+      BooleanSupplier isAbandoned)
+      throws InterruptedException {
     long deadline = System.nanoTime() + limit.toNanos();
     BooleanSupplier mayContinue =
         () -> System.nanoTime() - deadline < 0 && !shutdown.isOver() && !isAbandoned.getAsBoolean();
     while (true) {
       CountDownLatch ended = new CountDownLatch(1);
-      // Subscribe before reading the job, so that an outcome stored between the two steps is not
-      // missed.
-      try (Watch _ = watchEnd(id, ended::countDown)) {
-        Optional<Job> job = store.find(id);
-        if (job.isEmpty() || isOver(job.get()) || !mayContinue.getAsBoolean()) {
-          return job;
+      // Subscribe before reading, so that an outcome stored between the two steps is not missed.
+      List<Watch> ends = ids.stream().map(id -> watchEnd(id, ended::countDown)).toList();
+      try {
+        T state = read.get();
+        if (isDone.test(state) || !mayContinue.getAsBoolean()) {
+          return state;
         }
         do {
           long left = Math.min(deadline - System.nanoTime(), RECHECK_INTERVAL.toNanos());
           shutdown.awaitUnlessOver(ended, Duration.ofNanos(left));
         } while (ended.getCount() > 0 && mayContinue.getAsBoolean());
+      } finally {
+        ends.forEach(Watch::close);
       }
     }
   }

@@ -11,6 +11,7 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -33,6 +34,15 @@ public interface JobReader {
 
   /** Returns the subset of the given ids whose jobs exist and have no outcome yet. */
   Set<JobId> unfinishedAmong(List<JobId> ids);
+
+  /** Returns the heads of the stored jobs among the given distinct ids, in no particular order. */
+  List<JobHead> heads(List<JobId> ids);
+
+  /**
+   * Returns the results of distinct jobs that {@linkplain JobHead#hasPlainResult have a plain one},
+   * in one query. Deleted jobs are skipped.
+   */
+  Map<JobId, Content> plainResults(List<JobId> ids);
 
   /** The jobs that are waiting in the store. */
   StoredQueue queue();

@@ -14,6 +14,7 @@ import io.grapevine.coordination.queue.Queues;
 import io.grapevine.coordination.queue.StoredQueue;
 import io.grapevine.coordination.store.AttemptLogs;
 import io.grapevine.coordination.store.JobFiles;
+import io.grapevine.coordination.store.JobHead;
 import io.grapevine.coordination.store.JobPage;
 import io.grapevine.coordination.store.JobQuery;
 import io.grapevine.coordination.store.JobSeries;
@@ -472,6 +473,16 @@ public final class SqlJobStore implements JobStore {
   public Set<JobId> unfinishedAmong(List<JobId> ids) {
     return read(
         database.query(tables.sql("unfinished_among").with("ids", ids), JobTables::id)::set);
+  }
+
+  @Override
+  public List<JobHead> heads(List<JobId> ids) {
+    return read(() -> tables.heads(ids));
+  }
+
+  @Override
+  public Map<JobId, Content> plainResults(List<JobId> ids) {
+    return ids.isEmpty() ? Map.of() : read(() -> tables.results(ids));
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.grapevine.storage.rows;
 
+import io.grapevine.coordination.store.JobHead;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
@@ -34,6 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -294,6 +296,34 @@ public record JobTables(
     Map<JobId, Job> jobs = new HashMap<>();
     database.query(sql("find_jobs").with("ids", ids), (row, _) -> addIfReadable(row, jobs)).list();
     return jobs;
+  }
+
+  public List<JobHead> heads(List<JobId> ids) {
+    return database.query(sql("job_heads").with("ids", ids), JobTables::head).list();
+  }
+
+  private static JobHead head(ResultSet row, int number) throws SQLException {
+    byte[] parent = row.getBytes("parent");
+    return new JobHead(
+        Columns.job(row, "id"),
+        row.getString("client"),
+        parent == null ? null : Columns.job(parent),
+        JobStatus.valueOf(row.getString("status")),
+        row.getInt("is_plain") == 1,
+        row.getLong("result_bytes"),
+        row.getLong("history_bytes"));
+  }
+
+  public Map<JobId, Content> results(List<JobId> ids) {
+    return database
+        .query(
+            sql("job_results").with("ids", ids),
+            (row, _) ->
+                Map.entry(
+                    Columns.job(row, "id"), ContentColumns.read(row, "result", database.blobs())))
+        .list()
+        .stream()
+        .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
   }
 
   public Optional<Content> payload(JobId id) {

@@ -233,6 +233,17 @@ SELECT id FROM ${schema}.jobs WHERE owner = :owner AND outcome IS NULL AND ${rea
 -- the table was empty.
 SELECT job FROM ${idTable :ids} WHERE (SELECT finished_at IS NULL FROM ${schema}.jobs WHERE id = given.job)
 
+-- name: job_heads
+SELECT id, client, parent, coalesce(outcome, status) AS status, coalesce(octet_length(result), 0) AS result_bytes,
+  octet_length(history) + coalesce((SELECT octet_length(submission) FROM ${schema}.submissions WHERE submissions.job = jobs.id), 0) AS history_bytes,
+  CASE WHEN outcome = 'SUCCEEDED' AND result_whole_size IS NULL AND (result_type = 'application/json' OR result_type LIKE 'application/json;%')
+    AND (SELECT 1 FROM ${schema}.fan_outs WHERE fan_outs.job = jobs.id) IS NULL THEN 1 ELSE 0 END AS is_plain
+FROM ${idTable :ids} CROSS JOIN ${schema}.jobs WHERE id ${equals given.job}
+
+-- name: job_results
+SELECT id, result_type, result_digest, result, result_whole_size
+FROM ${idTable :ids} CROSS JOIN ${schema}.jobs WHERE id ${equals given.job} AND result_type IS NOT NULL
+
 -- name: load_jobs
 -- Loads everything that a requester needs to run the given jobs.
 SELECT payload_type, payload_digest, payload, payload_whole_size,

@@ -16,6 +16,7 @@ import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.queue.Queues;
 import io.grapevine.coordination.queue.Queues.Earnings;
 import io.grapevine.coordination.store.CallbackStore;
+import io.grapevine.coordination.store.JobHead;
 import io.grapevine.files.Sweeps;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
@@ -392,6 +393,20 @@ abstract class StoredQueueContract {
     assertThat(counts.byType(Instant.ofEpochSecond(60)).values())
         .extracting(Queues.State::longestWait)
         .containsExactly(Duration.ofSeconds(10));
+  }
+
+  @Test
+  void headsShowTheStatusOfStoredJobs() {
+    store.enqueue(submitted(1), null).join();
+    store.admit(submitted(2), null, null).join();
+    store.append(refused(2), null).join();
+    List<JobId> ids = List.of(job(1), job(2), job(3));
+
+    assertThat(store.heads(ids))
+        .noneMatch(JobHead::hasPlainResult)
+        .map(it -> it.status().name())
+        .containsExactlyInAnyOrder("QUEUED", "REFUSED");
+    assertThat(store.plainResults(ids)).isEmpty();
   }
 
   @Test

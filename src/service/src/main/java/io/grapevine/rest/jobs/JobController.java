@@ -4,7 +4,6 @@ import io.grapevine.coordination.BulkSubmission;
 import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.directory.PayloadError;
 import io.grapevine.coordination.directory.PeerNames;
 import io.grapevine.coordination.store.JobQuery;
 import io.grapevine.coordination.store.JobReader;
@@ -20,20 +19,13 @@ import io.grapevine.rest.model.JobSubmission;
 import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.model.PageView;
 import io.grapevine.rest.model.SubmissionView;
-import io.grapevine.rest.problem.ProblemException;
-import io.grapevine.rest.problem.ProblemType;
-import io.grapevine.rest.problem.ValidationErrors;
 import jakarta.validation.constraints.Max;
 import jakarta.validation.constraints.Min;
 import jakarta.validation.constraints.NotNull;
 import jakarta.validation.constraints.Size;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpStatus;
@@ -55,11 +47,6 @@ import org.springframework.web.bind.annotation.RestController;
 @RequestMapping(path = JobController.PATH, produces = MediaType.APPLICATION_JSON_VALUE)
 final class JobController {
   static final String PATH = "/api/v1/jobs";
-
-  /**
-   * The maximum number of finished jobs per response, since each may include a result of 64 KiB.
-   */
-  private static final int MAX_FINISHED = 50;
 
   private final CoordinationService service;
   private final JobReader store;
@@ -134,51 +121,6 @@ final class JobController {
       }
     }
   }
-
-  /**
-   * Returns the finished jobs among the given ids, so that a client can poll many jobs in one
-   * request.
-   */
-  @PostMapping(path = "/finished", consumes = MediaType.APPLICATION_JSON_VALUE)
-  @Requires(AccessLevel.READ)
-  Finished findFinished(@RequestBody Ids body, Caller caller) {
-    Set<JobId> unfinished = store.unfinishedAmong(body.ids());
-    List<JobId> candidates =
-        body.ids().stream()
-            .filter(it -> !unfinished.contains(it))
-            .distinct()
-            .limit(MAX_FINISHED)
-            .toList();
-    List<JobId> others = store.pagesOf(candidates).stream().findFirst().orElse(List.of());
-    Map<JobId, Job> found =
-        store.findAll(others).stream().collect(Collectors.toMap(Job::id, it -> it));
-    Finished answer = new Finished(new ArrayList<>(), new ArrayList<>());
-    for (JobId id : others) {
-      Job job = found.get(id);
-      if (job == null || !caller.mayUse(job.spec())) {
-        answer.missing().add(id.toString());
-      } else if (job.status().isFinal()) {
-        answer.items().add(views.full(job));
-      }
-    }
-    return answer;
-  }
-
-  record Ids(
-      @NotNull(message = "is required")
-          @Size(max = BulkSubmission.MAX_JOBS, message = "must list at most {max} jobs")
-          List<JobId> ids)
-      implements RequestRecord {
-    @Override
-    public ProblemException refusal(List<PayloadError> errors) {
-      return ProblemException.of(
-          ProblemType.INVALID_REQUEST,
-          "The body must be an object with one field, ids, which is an array.",
-          ValidationErrors.forResponse("", errors));
-    }
-  }
-
-  record Finished(List<JobView> items, List<String> missing) {}
 
   @GetMapping
   @Requires(AccessLevel.READ)
