@@ -366,7 +366,7 @@ def test_many_waits_share_few_connections_and_delay_no_submission(
     async def main() -> None:
         async with AsyncClient() as other:
             job = await other.submit("unserved")
-            waits = [asyncio.create_task(job.result(PATIENCE)) for _ in range(100)]
+            waits = [asyncio.create_task(job.result(PATIENCE, print)) for _ in range(100)]
             assert await (await other.submit("mirror", 1)).result(PATIENCE) == 1
             assert max(counts) == 64
             with pytest.raises(TimeoutError, match="is still"):

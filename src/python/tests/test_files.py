@@ -5,7 +5,6 @@ import contextlib
 import json
 import os
 import sys
-import threading
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
@@ -79,7 +78,7 @@ def test_released_result_stays_while_there_is_room(either: Client) -> None:
 
 
 def released(requests: list[httpx.Request]) -> list[str]:
-    return [it.url.path.split("/")[-2] for it in requests if it.url.path.endswith("/release")]
+    return [id for it in requests if it.url.path.endswith("/release") for id in json.loads(it.read())["ids"]]
 
 
 def test_map_releases_a_result_with_files_before_it_yields_the_next(
@@ -98,31 +97,18 @@ def test_map_releases_each_job_once_and_only_after_yielding_it(
     assert sorted(released(requests)) == sorted(ids)
 
 
-def test_map_yields_the_next_result_while_a_small_one_is_being_released(client: Client) -> None:
-    has_yielded, waits = threading.Event(), []
-
-    def hold(request: httpx.Request) -> None:
-        if request.url.path.endswith("/release"):
-            waits.append(has_yielded.wait(PATIENCE))
-
-    connections_of(client).event_hooks["request"].append(hold)
-    for number in client.map("mirror", range(2)):
-        if number == 1:
-            has_yielded.set()
-    assert waits == [True, True]
-
-
 def test_async_map_has_released_each_job_when_it_ends(client: Client) -> None:
-    responses: list[httpx.Response] = []
+    requests: list[httpx.Request] = []
 
-    async def record(response: httpx.Response) -> None:
-        responses.append(response)
+    async def record(request: httpx.Request) -> None:
+        await request.aread()
+        requests.append(request)
 
     async def main() -> None:
         async with AsyncClient() as other:
-            other._io._async_pool().event_hooks["response"].append(record)
+            other._io._async_pool().event_hooks["request"].append(record)
             assert [it async for it in other.map("mirror", range(20))] == list(range(20))
-            assert len(set(released([it.request for it in responses if it.is_success]))) == 20
+            assert len(set(released(requests))) == 20
 
     asyncio.run(main())
 
@@ -145,7 +131,7 @@ def test_map_releases_no_job_that_a_unique_key_may_share(
 def test_map_that_fails_releases_all_its_jobs(client: Client, requests: list[httpx.Request]) -> None:
     with pytest.raises(GrapevineError):
         list(client.map("invert", [-1, 1, 2]))
-    assert len(released(requests)) == 3
+    assert len(set(released(requests))) == 3
 
 
 def test_map_passes_more_files_than_the_quota_but_no_larger_one(tmp_path: Path) -> None:

@@ -4,6 +4,7 @@ import codecs
 import contextlib
 import copy
 import functools
+import itertools
 import json
 import math
 import os
@@ -33,7 +34,7 @@ import httpx
 from tqdm import tqdm
 
 from grapevine import _local_peer
-from grapevine._content import encode, to_json
+from grapevine._content import encode, is_small_json, to_json
 from grapevine._decoding import Decoder, Upload, parse, paths_in
 from grapevine._errors import GrapevineError, JobFailed, Mismatch
 from grapevine._forms import (
@@ -52,6 +53,7 @@ from grapevine._forms import (
 )
 from grapevine._models import is_model
 from grapevine._options import Declared, as_members, as_query, checked_key, combined
+from grapevine._results import IDS_PER_CALL, SharedPolls, Siblings, State, fetch, id_list
 from grapevine._running import job as running
 from grapevine._transport import Transport
 
@@ -63,10 +65,11 @@ PAGE_JOBS = 200
 BULK_JOBS = 500
 BULK_BYTES = 4 << 20
 DIGESTS_PER_CALL = 1000
-PARALLEL_RELEASES = 8
+RELEASE_SECONDS = 5
 MAX_INLINE_BYTES = 8 << 20
 SLOWEST_BYTES_PER_SECOND = 50_000
 _ANYTHING = Decoder(Any)
+_JOB_ID = re.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
 _BUSY = (429, 503)
 _WAITS_FOR_DISK_SPACE = ("DISK_FULL", "RETAINED_RESULTS", "OLDER_SPLIT_JOB")
 # Any string in a result could look like a link, so only the files that the peer lists are downloaded.
@@ -122,9 +125,12 @@ class AsyncClient:
     async def submit_many(
         self, type: str | Declared, payloads: Iterable[Any], **options: Any
     ) -> list[AsyncJob[Any]]:
-        return [
+        jobs = [
             job async for submit in self._submissions(type, payloads, options) for job in await submit(self)
         ]
+        if len(jobs) > 1:
+            Siblings().extend(jobs)
+        return jobs
 
     async def map(self, type: str | Declared, payloads: Iterable[Any], **options: Any) -> AsyncGenerator[Any]:
         pending = _Pending(are_shared=bool(self._resolve(type, options)[1].get("unique_key")))
@@ -140,8 +146,10 @@ class AsyncClient:
                 submit: _Submission | None = None
                 while (submit := submit or await anext(calls, None)) or pending.jobs:
                     if submit:
+                        if ahead < BULK_JOBS:  # The peer has refused a submission, maybe for lack of quota.
+                            await pending.release_delivered()
                         try:
-                            pending.jobs.extend(await submit(fail_fast if pending.jobs else self))
+                            pending.extend(await submit(fail_fast if pending.jobs else self))
                             submit, ahead = None, min(BULK_JOBS, ahead + 1 / (1 + ahead))
                         except GrapevineError as refusal:
                             if refusal.status not in _BUSY or not pending.jobs:
@@ -153,7 +161,7 @@ class AsyncClient:
                         ahead = 0
                     while len(pending.jobs) > ahead:
                         yield await pending.first_result()
-                        await pending.release_first()
+                        await pending.drop_first()
                         bar.update()
         finally:
             await pending.close()
@@ -223,7 +231,9 @@ class AsyncClient:
                 # The file has expired meanwhile, or a load balancer has chosen another peer.
                 answer = await self._post(path, packed(payload), key, query)
         else:
-            answer = await self._post("jobs", Body(JSON, [_submission(type, payload, options)]), key)
+            answer = await self._post(
+                "jobs", Body(JSON, [_submission(_members(type, options), payload)]), key
+            )
         return AsyncJob(self, answer["id"], answer.get("duplicate", False), result)
 
     async def _references(self, files: dict[Place, Body], hashed: dict[object, str]) -> dict[Place, str]:
@@ -249,7 +259,9 @@ class AsyncClient:
         """Yields functions that each submit some of the payloads through a client, and are safe to retry."""
         (type, options), result = self._resolve(task, options), _result_of(task)
         encode_item = encode if isinstance(task, str) else task._signature().payload
+        members = functools.cache(lambda: _members(type, options))
         texts: list[bytes] = []
+        size = 0
         hashed: dict[object, str] = {}
 
         async def one(body: Body, key: str, client: AsyncClient) -> list[AsyncJob[Any]]:
@@ -261,17 +273,17 @@ class AsyncClient:
             return [AsyncJob(self, it["id"], it.get("duplicate", False), result) for it in answer["items"]]
 
         for payload in payloads:
-            body = await self._io.compute(encode_item, payload)
-            text = _submission(type, body, options) if body.is_plain_json else b""
-            if texts and (
-                not text or len(texts) == BULK_JOBS or sum(map(len, texts)) + len(text) > BULK_BYTES
-            ):
+            is_quick = is_small_json(payload)
+            body = encode_item(payload) if is_quick else await self._io.compute(encode_item, payload)
+            text = _submission(members(), body) if body.is_plain_json else b""
+            if texts and (not text or len(texts) == BULK_JOBS or size + len(text) > BULK_BYTES):
                 yield functools.partial(many, b",".join(texts), str(uuid.uuid4()))
-                texts.clear()
+                texts, size = [], 0
             if not text or len(text) > BULK_BYTES:
                 yield functools.partial(one, body, str(uuid.uuid4()))
             else:
                 texts.append(text)
+                size += len(text)
         if texts:
             yield functools.partial(many, b",".join(texts), str(uuid.uuid4()))
 
@@ -356,6 +368,8 @@ class AsyncJob[R]:
         self._client, self._io, self._decoder = client, client._io, result
         self._latest = id  # The id of the latest known retry of this job.
         self._may_have_files = True
+        self._siblings: Siblings | None = None
+        self._block = 0
 
     @property
     def _path(self) -> str:
@@ -405,7 +419,8 @@ class AsyncJob[R]:
         try:
             if _is_composite(about) or self._decoder.takes_raw(body):
                 return cast(R, await self._result_with_files(about, folder, deadline))
-            if (value := about.get("json")) is None or body.name or about.get("gone"):
+            value = about.get("json")
+            if not about.get("isPlain") and (value is None or body.name or about.get("gone")):
                 content = await self._read("result", deadline)
                 if body.essence not in (JSON, FIELDS):
                     return cast(R, content)
@@ -575,7 +590,28 @@ class AsyncJob[R]:
         finally:
             await self._io.release(response)
 
-    async def _await_success(self, deadline: float, on_progress: OnProgress | None) -> Any:
+    async def _await_success(self, deadline: float, on_progress: OnProgress | None) -> State:
+        with self._io.waiting() as shared:
+            state = await self._await_with_others(deadline, shared, may_poll=not on_progress)
+            return _succeeded(state or await self._await_alone(deadline, on_progress))
+
+    async def _await_with_others(
+        self, deadline: float, shared: SharedPolls | None = None, may_poll: bool = True
+    ) -> State | None:
+        """Returns the final state from a poll of many jobs, or None if this job needs a poll of its own."""
+        while True:
+            state = self._siblings.take(self) if self._siblings else None
+            if not state and may_poll:
+                if self._siblings and not self._siblings.is_polling:
+                    state = await self._siblings.wait(self, deadline)
+                # The peer would refuse the whole poll because of one malformed id.
+                elif shared and shared.open_waits > 1 and _JOB_ID.fullmatch(self._latest):
+                    state = await shared.wait(self, deadline)
+            if not state or not state.get("retriedBy"):
+                return state
+            self._latest = state["retriedBy"]
+
+    async def _await_alone(self, deadline: float, on_progress: OnProgress | None) -> State:
         reported = None
         while True:
             async with self._io.turn_to_poll(deadline):
@@ -583,11 +619,7 @@ class AsyncJob[R]:
                 wait = int(max(0, min(longest, deadline - time.monotonic())))
                 state = await self._state(deadline=deadline, wait=wait, headers={"Prefer": f"wait={wait}"})
             if state["finishedAt"]:
-                _warn_of_mixed_versions(state)
-            if state["status"] == "SUCCEEDED":
                 return state
-            if state["finishedAt"]:
-                raise JobFailed(state)
             if on_progress and state["progress"] not in (None, reported):
                 reported = state["progress"]
                 on_progress(reported["percent"], reported["message"])
@@ -607,56 +639,75 @@ class _Pending:
 
     def __init__(self, are_shared: bool) -> None:
         self._are_shared = are_shared
-        self._releases: deque[Callable[[], Awaitable[object]]] = deque()
         self.jobs: deque[AsyncJob[Any]] = deque()
-        self._early: dict[str, Any] = {}
+        self._siblings = Siblings()
+        self._early: dict[AsyncJob[Any], Any] = {}
+        self._delivered: list[AsyncJob[Any]] = []
+        self._released_at = time.monotonic()
+
+    def extend(self, jobs: list[AsyncJob[Any]]) -> None:
+        self.jobs.extend(jobs)
+        self._siblings.extend(jobs)
 
     async def first_result(self) -> Any:
         first = self.jobs[0]
-        if first.id in self._early:
-            return self._early.pop(first.id)
-        while not (state := await first._state(wait=5, headers={"Prefer": "wait=5"}))["finishedAt"]:
+        if first in self._early:
+            return self._early.pop(first)
+        while True:
+            state = None
+            with contextlib.suppress(TimeoutError):  # The request below retries for as long as usual.
+                state = await first._await_with_others(time.monotonic() + 5)
+            if state or (state := await first._state())["finishedAt"]:
+                return await first._result(_succeeded(state))
+            await self.release_delivered()
             if state["waitCause"] in _WAITS_FOR_DISK_SPACE:
                 await self._collect_later_results()
-            await first._io.sleep(0.05)
-        _warn_of_mixed_versions(state)
-        if state["status"] != "SUCCEEDED":
-            raise JobFailed(state)
-        return await first._result(state)
 
     async def _collect_later_results(self) -> None:
         """Fetches and releases later results, which may occupy the disk space that the first job needs."""
-        for job in list(self.jobs)[1:]:
-            if job.id not in self._early and (state := await job._state())["status"] == "SUCCEEDED":
-                _warn_of_mixed_versions(state)
-                self._early[job.id] = await job._result(state)
-                if job._may_have_files:
-                    await self._release(job)
+        later = [job for job in list(self.jobs)[1:] if job not in self._early]
+        while later:
+            page = await fetch(asked := later[:IDS_PER_CALL])
+            for index, state in page.ended.items():
+                job = asked[index]
+                if state and state.get("retriedBy"):
+                    state = await job._state()
+                if state and state["status"] == "SUCCEEDED":
+                    self._siblings.take(job)
+                    self._early[job] = await job._result(_succeeded(state))
+                    if job._may_have_files:
+                        await self._release([job])
+            done = page.ended if page.has_more else range(len(asked))
+            later = [job for index, job in enumerate(later) if index not in done]
 
-    async def release_first(self) -> None:
-        """Waits only if the job has files, whose space the next submission may need."""
-        if len(self._releases) == PARALLEL_RELEASES:
-            await self._releases[0]()
-            self._releases.popleft()
-        if (job := self.jobs.popleft())._may_have_files:
-            await self._release(job)
-        else:
-            self._releases.append(job._io.start(self._release(job)))
+    async def drop_first(self) -> None:
+        """Releases in bulk, but at once if the job has files, whose space the next submission may need."""
+        self._delivered.append(job := self.jobs.popleft())
+        is_due = len(self._delivered) >= BULK_JOBS or time.monotonic() - self._released_at > RELEASE_SECONDS
+        if is_due or job._may_have_files:
+            await self.release_delivered()
+
+    async def release_delivered(self) -> None:
+        await self._release(self._delivered)
+        self._delivered, self._released_at = [], time.monotonic()
 
     async def close(self) -> None:
-        """Cancels and releases the remaining jobs, and waits for the releases in the background."""
+        """Releases all jobs. The peer skips the unfinished ones, so only those need to be cancelled first."""
+        released = await self._release([*self._delivered, *self.jobs])
+        unfinished = list({job._latest: job for job in self.jobs if job._latest not in released}.values())
         with contextlib.suppress(GrapevineError):
-            for job in self.jobs:
+            for job in unfinished:
                 await job.cancel()
-            for job in self.jobs:
-                await self._release(job)
-        for ended in self._releases:
-            await ended()
+            await self._release(unfinished)
 
-    async def _release(self, job: AsyncJob[Any]) -> None:
-        if not self._are_shared:
-            with contextlib.suppress(GrapevineError):  # On failure, the protection ends by itself.
-                await job._client._send("POST", f"{job._path}/release")
+    async def _release(self, jobs: list[AsyncJob[Any]]) -> set[str]:
+        """Returns the ids of the jobs that the peer has released."""
+        released: set[str] = set()
+        with contextlib.suppress(GrapevineError):  # On failure, the protection ends by itself.
+            for page in itertools.batched([] if self._are_shared else jobs, IDS_PER_CALL, strict=False):
+                answer = (await page[0]._client._send("POST", "jobs/bulk/release", id_list(page))).json()
+                released |= {job._latest for job in page} - {it["id"] for it in answer["skipped"]}
+        return released
 
 
 @contextlib.contextmanager
@@ -676,6 +727,14 @@ def _atomic_writer(file: Path) -> Iterator[BinaryIO]:
         partial.replace(file)
     finally:
         partial.unlink(missing_ok=True)
+
+
+def _succeeded(state: State) -> State:
+    """Returns the state of a finished job, or raises if the job has no result."""
+    _warn_of_mixed_versions(state)
+    if state["status"] != "SUCCEEDED":
+        raise JobFailed(state)
+    return state
 
 
 def _warn_of_mixed_versions(state: Any) -> None:
@@ -724,8 +783,11 @@ def _deadline(timeout: float | None) -> float:
     return math.inf if timeout is None else time.monotonic() + timeout
 
 
-def _submission(type: str, payload: Body | None, options: Mapping[str, Any]) -> bytes:
-    members = to_json({"type": type, **as_members(options)})
+def _members(type: str, options: Mapping[str, Any]) -> bytes:
+    return to_json({"type": type, **as_members(options)})
+
+
+def _submission(members: bytes, payload: Body | None) -> bytes:
     return b'%b,"payload":%b}' % (members[:-1], b"".join(payload)) if payload else members
 
 

@@ -20,7 +20,7 @@ from pydantic import AliasChoices, BaseModel
 from pydantic_core import to_jsonable_python
 
 from grapevine._decoding import Decoder, Upload, put
-from grapevine._forms import BINARY, JSON, MAX_FILES, NAMELESS, Body, Place, base_name
+from grapevine._forms import BINARY, JSON, MAX_FILES, NAMELESS, SMALL_BYTES, Body, Place, base_name
 from grapevine._models import SCALARS, require_same, unset_fields
 
 
@@ -94,6 +94,18 @@ def to_json(value: Any) -> bytes:
     if not body.is_plain_json:
         raise ValueError("files and bytes cannot be sent here, only JSON")
     return b"".join(body)
+
+
+def is_small_json(value: Any) -> bool:
+    """Whether encoding the value reads no file, and is faster than a switch of threads."""
+    members, length = [value], 0
+    for member in members:
+        if type(member) in (dict, list, tuple) and len(members) + len(member) < 200:
+            members += member.values() if type(member) is dict else member
+        elif type(member) not in SCALARS:
+            return False
+        length += len(member) if type(member) is str else 0
+    return length <= SMALL_BYTES
 
 
 def is_open_file(value: Any) -> bool:

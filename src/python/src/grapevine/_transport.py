@@ -5,19 +5,17 @@ import contextlib
 import ipaddress
 import math
 import os
-import threading
 import time
-from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Iterable
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, ClassVar, cast
 
 import httpx
 
 from grapevine._forms import Body
+from grapevine._results import PARALLEL_POLLS, SharedPolls
 
 _PARALLEL_CALLS = 4
-# A peer accepts only some hundreds of connections from all its clients.
-_PARALLEL_POLLS = 64
 _LIMITS = httpx.Limits(max_connections=None, max_keepalive_connections=64)
 
 
@@ -33,7 +31,8 @@ def complete[T](call: Awaitable[T]) -> T:
 class _AsyncPool(httpx.AsyncClient):
     def __init__(self, **options: Any) -> None:
         super().__init__(**options)
-        self.polls = asyncio.Semaphore(_PARALLEL_POLLS)
+        self.polls = asyncio.Semaphore(PARALLEL_POLLS)
+        self.shared_polls = SharedPolls()
 
 
 class Transport:
@@ -84,6 +83,10 @@ class Transport:
                     await turn.enter_async_context(polls)
             yield
 
+    def waiting(self) -> contextlib.AbstractContextManager[SharedPolls | None]:
+        """Marks a wait for a job, and gives it the polls that it can share with other waits."""
+        return self._async_pool().shared_polls.counting()
+
     async def _read(self, body: Body) -> AsyncIterator[bytes]:
         chunks = iter(body)
         while (chunk := await self.compute(next, chunks, None)) is not None:
@@ -121,11 +124,6 @@ class Transport:
                 worker.cancel()
             await asyncio.wait(workers)
 
-    def start(self, call: Coroutine[Any, Any, None]) -> Callable[[], Awaitable[object]]:
-        """Runs a call in the background, and returns a function that waits for its end."""
-        task = asyncio.create_task(call)
-        return lambda: asyncio.wait([task])
-
     async def close(self) -> None:
         if pool := self._pools.pop((os.getpid(), asyncio.get_running_loop()), None):
             await pool.aclose()
@@ -140,6 +138,9 @@ class BlockingTransport(Transport):
     async def turn_to_poll(self, deadline: float) -> AsyncIterator[None]:
         """Does not wait, since the caller's threads limit the polls."""
         yield
+
+    def waiting(self) -> contextlib.AbstractContextManager[SharedPolls | None]:
+        return contextlib.nullcontext()
 
     async def send(self, body: Body | None, **request: Any) -> httpx.Response:
         pool = self._pool(None, httpx.Client, httpx.HTTPTransport)
@@ -164,11 +165,6 @@ class BlockingTransport(Transport):
     async def each[T](self, function: Callable[[T], Awaitable[None]], items: Iterable[T]) -> None:
         with ThreadPoolExecutor(_PARALLEL_CALLS) as threads:
             list(threads.map(lambda item: complete(function(item)), items))
-
-    def start(self, call: Coroutine[Any, Any, None]) -> Callable[[], Awaitable[object]]:
-        # An executor would refuse the call once the main thread has ended.
-        (thread := threading.Thread(target=complete, args=[call], daemon=False)).start()
-        return lambda: self.compute(thread.join)
 
     async def close(self) -> None:
         if pool := self._pools.pop((os.getpid(), None), None):

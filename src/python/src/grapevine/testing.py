@@ -61,6 +61,11 @@ class _InlinePeer:
                 return httpx.Response(
                     202, json={"items": list(map(self._submit_json, json.loads(content)["jobs"]))}
                 )
+            case ["jobs", "results"]:
+                items = [{"id": id, "job": self._states.get(id)} for id in json.loads(content)["ids"]]
+                return httpx.Response(200, json={"items": items, "more": False})
+            case ["jobs", "bulk", "release"]:
+                return httpx.Response(200, json={"skipped": []})
             case ["queues", type, "jobs"]:
                 return httpx.Response(
                     202, json=self._submit(type, payload, request.url.params.get_list("after"))
