@@ -3,7 +3,8 @@
 import { asFile, BINARY, decode, digestOf, encode, type FileEntry, hasChanged, mayBeRounded, pack, type Payload, SMALL_BYTES } from './content.js';
 // `npm run build` generates this module from the OpenAPI contract.
 import type { components } from './contract.js';
-import { limitsOf } from './limits.js';
+import { limitsOf, sleep } from './limits.js';
+import { type Ended, SharedPolls, Siblings } from './results.js';
 
 export type { FileEntry };
 
@@ -13,6 +14,11 @@ const BULK_JOBS = 500;
 const BULK_LENGTH = 4 << 20;
 const DIGESTS_PER_CALL = 1000;
 const MAX_INLINE_BYTES = 8 << 20;
+const JOB_ID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
+
+// These are not members, so that they stay out of the package's API.
+const sharedPolls = new WeakMap<Client, SharedPolls>();
+const siblingsOf = new WeakMap<Job, Siblings>();
 
 /** Job options, as in the REST API. Durations are strings such as `30s` or `PT30S`. */
 export type JobOptions = Omit<components['schemas']['JobSubmission'], 'type' | 'payload' | 'payloadFrom'>;
@@ -97,6 +103,7 @@ export class Client {
     const env = (globalThis as { process?: { env: Record<string, string | undefined> } }).process?.env;
     this.url = (url || env?.GRAPEVINE_URL || 'http://localhost:8080').replace(/\/+$/, '');
     this.#key = (key || env?.GRAPEVINE_KEY)?.trim();
+    sharedPolls.set(this, new SharedPolls(this));
   }
 
   /**
@@ -158,7 +165,10 @@ export class Client {
     return new Map([...uses].flatMap(([digest, equal]) => equal.map(file => [file, digest] as const)));
   }
 
-  /** Submits one job per payload, hundreds per request. If a request fails, earlier jobs remain. */
+  /**
+   * Submits one job per payload, hundreds per request. If a request fails, earlier jobs remain. Waiting for one of the
+   * jobs also fetches the results of others, so reading them all takes few requests.
+   */
   async submitMany<Result = unknown>(type: string, payloads: Iterable<unknown>, options: JobOptions = {}): Promise<Job<Result>[]> {
     const jobs: Job<Result>[] = [];
     const bodies: string[] = [];
@@ -181,6 +191,11 @@ export class Client {
       }
     }
     await flush();
+    const siblings = new Siblings(this);
+    for (const job of jobs.length > 1 ? jobs : []) {
+      siblings.add(job.id);
+      siblingsOf.set(job, siblings);
+    }
     return jobs;
   }
 
@@ -295,7 +310,9 @@ export class Job<Result = unknown> {
    * policy has deleted a file.
    */
   async result(options: WaitOptions = {}): Promise<Result> {
-    const { result } = await this.#awaitSuccess(options);
+    const { job, result: plain } = await this.#awaitSuccess(options);
+    if (!job && !mayBeRounded(plain)) return plain as Result;
+    const result = job?.result;
     const first = result?.files?.[0];
     if (result?.json != null && !first && !result.gone && !mayBeRounded(result.json)) return result.json as Result;
     const download = async () => decode(await this.#download('result', options.signal), file => this.#file(file, options.signal));
@@ -395,13 +412,40 @@ export class Job<Result = unknown> {
     await this.#client.request(`${this.#path}/release`, { method: 'POST' });
   }
 
-  async #awaitSuccess({ onProgress, signal }: WaitOptions): Promise<JobState> {
+  async #awaitSuccess(options: WaitOptions): Promise<Ended> {
+    const shared = sharedPolls.get(this.#client)!;
+    shared.openWaits++;
+    try {
+      const ended = await this.#awaitWithOthers(shared, options) ?? { id: this.id, job: await this.#awaitAlone(options) };
+      if (ended.job && ended.job.status !== 'SUCCEEDED') throw new JobFailed(ended.job);
+      return ended;
+    } finally {
+      shared.openWaits--;
+    }
+  }
+
+  /** Returns the outcome from a poll of many jobs, or null if this job needs a poll of its own. */
+  async #awaitWithOthers(shared: SharedPolls, { onProgress, signal }: WaitOptions): Promise<Ended | null> {
+    const siblings = siblingsOf.get(this);
+    for (;;) {
+      signal?.throwIfAborted();
+      let { ended, block } = siblings?.take(this.#latest) ?? {};
+      if (!ended && !onProgress) {
+        if (siblings && block && !siblings.isPolling) ended = await siblings.wait(this.#latest, block, signal);
+        // The peer would refuse the whole poll because of one malformed id.
+        else if (shared.openWaits > 1 && JOB_ID.test(this.#latest)) ended = await shared.wait(this.#latest, signal);
+      }
+      if (!ended?.job?.retriedBy) return ended && (ended.job || 'result' in ended) ? ended : null;
+      this.#latest = ended.job.retriedBy;
+    }
+  }
+
+  async #awaitAlone({ onProgress, signal }: WaitOptions): Promise<JobState> {
     // A short poll soon leaves its connection to the next waiting job.
     const headers = { Prefer: 'wait=1' };
     for (let reported = ''; ; await sleep(50)) {
       const state = await this.#state({ headers, signal });
-      if (state.status === 'SUCCEEDED') return state;
-      if (state.finishedAt) throw new JobFailed(state);
+      if (state.finishedAt) return state;
       if (state.progress && JSON.stringify(state.progress) !== reported) {
         reported = JSON.stringify(state.progress);
         onProgress?.(state.progress);
@@ -462,17 +506,4 @@ function query({ labels, workers, ...options }: JobOptions): URLSearchParams {
     }
   }
   return parameters;
-}
-
-/** Sleeps, but resolves early if the signal aborts. The next request then throws the abort reason. */
-function sleep(millis: number, signal?: AbortSignal | null): Promise<void> {
-  return new Promise(resolve => {
-    const timer = setTimeout(end, millis);
-    signal?.addEventListener('abort', end);
-    function end() {
-      clearTimeout(timer);
-      signal?.removeEventListener('abort', end);
-      resolve();
-    }
-  });
 }

@@ -1,5 +1,7 @@
 /** Limits the requests that are open at once, because a peer accepts only some hundreds of connections from all its clients. */
 
+export const PARALLEL_POLLS = 64;
+
 /** Runs a limited number of tasks at a time, in the order of their arrival. */
 class Limit {
   #free: number;
@@ -44,6 +46,19 @@ const byPeer = new Map<string, Record<'calls' | 'waits' | 'downloads', Limit>>()
 
 /** Returns the limits that all clients of the peer share. Long polls have their own, so that they delay no other call. */
 export function limitsOf(url: string) {
-  if (!byPeer.has(url)) byPeer.set(url, { calls: new Limit(32), waits: new Limit(64), downloads: new Limit(16) });
+  if (!byPeer.has(url)) byPeer.set(url, { calls: new Limit(32), waits: new Limit(PARALLEL_POLLS), downloads: new Limit(16) });
   return byPeer.get(url)!;
+}
+
+/** Sleeps, but resolves early if the signal aborts. The next request then throws the abort reason. */
+export function sleep(millis: number, signal?: AbortSignal | null): Promise<void> {
+  return new Promise(resolve => {
+    const timer = setTimeout(end, millis);
+    signal?.addEventListener('abort', end);
+    function end() {
+      clearTimeout(timer);
+      signal?.removeEventListener('abort', end);
+      resolve();
+    }
+  });
 }

@@ -217,6 +217,45 @@ test('submitMany keeps the order of mixed payloads', async () => {
   assert.deepEqual(await Promise.all(jobs.map(async job => (await job.download()).text())), ['21', 'ba', '43', '65']);
 });
 
+for (const order of ['forwards', 'backwards', 'at once']) {
+  test(`few requests bring the results and failures of submitMany, read ${order}`, async t => {
+    const jobs = [...await client.submitMany('invert', [-1, 1, -1, 2, -1, 4]), ...await client.submitMany('mirror', [null, null])];
+    for (const { id } of jobs) await client.job(id).result().catch(() => {});
+    const calls = watchFetch(t);
+    const read = job => job.result().catch(error => error.job.id === job.id && error.name);
+    const ends = order === 'at once' ? await Promise.all(jobs.map(read))
+      : order === 'forwards' ? await Array.fromAsync(jobs, read) : (await Array.fromAsync(jobs.toReversed(), read)).reverse();
+    assert.deepEqual(ends, ['JobFailed', 1, 'JobFailed', 0.5, 'JobFailed', 0.25, null, null]);
+    assert.equal(calls.length, order === 'at once' ? 3 : 2);
+  });
+}
+
+test('each shared wait has its own end', async () => {
+  const [stuck, done] = [await client.submit('unserved'), await client.submit('mirror', [])];
+  const rounded = await client.submit('mirror', new Blob(['[9007199254740993]'], { type: 'application/json' }));
+  const waits = Promise.allSettled([stuck.result(), stuck.result()]);
+  const [first, second] = await Promise.all([
+    done.result(),
+    done.result(),
+    assert.rejects(rounded.result(), RangeError),
+    assert.rejects(stuck.result({ signal: AbortSignal.timeout(10) }), { name: 'TimeoutError' }),
+    ...['a', '00000000-0000-7000-8000-000000000000'].map(id => assert.rejects(client.job(id).result(), { status: 404 })),
+  ]);
+  assert.deepEqual([first, second, first === second], [[], [], false]);
+  await stuck.cancel();
+  assert.ok((await waits).every(end => end.reason instanceof JobFailed));
+});
+
+test('a sibling leads to its retry', async () => {
+  const [first, second] = await client.submitMany('mirror', [1, 2], { delay: '1h' });
+  await Promise.all([first.cancel(), second.cancel()]);
+  await assert.rejects(client.job(second.id).result(), JobFailed);
+  const retry = await (await client.request(`jobs/${second.id}/retry`, { method: 'POST' })).json();
+  await client.request(`jobs/${retry.id}/run`, { method: 'POST' });
+  await assert.rejects(first.result(), JobFailed);
+  assert.equal(await second.result(), 2);
+});
+
 test('pipe passes the result on', async () => {
   const first = await client.submit('mirror', 4);
   assert.equal(await (await first.pipe('invert')).result(), 0.25);
