@@ -46,6 +46,16 @@ class SickMachineTest {
   }
 
   @Test
+  void awardSaysWhetherAnotherAttemptMayFollow() {
+    JobFixture job = job(options().maxAttempts(2));
+    assertThat(job.award(1).dial().mayRetry()).isTrue();
+    job.confirmed(1).workFailed(1, Failure.transientFailure(FailureCode.WORK_FAILED, "no"), true);
+
+    assertThat(job.award(2).dial().mayRetry()).isFalse();
+    assertThat(job(options().delivery(Delivery.AT_MOST_ONCE)).award(1).dial().mayRetry()).isFalse();
+  }
+
+  @Test
   void attemptNumberLeavesOutOnlyAwardsThatCertainlyNeverStarted() {
     JobFixture job = job(options());
     job.award(1).declined(1, DeclineReason.NO_CAPACITY);

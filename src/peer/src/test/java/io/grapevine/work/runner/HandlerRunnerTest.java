@@ -38,6 +38,7 @@ import java.time.LocalTime;
 import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -107,6 +108,24 @@ class HandlerRunnerTest {
             List.of(),
             false),
         heard);
+  }
+
+  @Test
+  void timeoutStartsOnlyAfterTheHandlersTurnHasCome() throws InterruptedException {
+    CompletableFuture<WorkContext> waiting = new CompletableFuture<>();
+    TestHandler.Work work =
+        job -> {
+          waiting.complete(job);
+          job.awaitTurn(release);
+          return blockHeedingInterrupts();
+        };
+    start(runner(work), FIRST, LONG);
+
+    await().until(() -> waiting.join().timeLeft().equals(LONG));
+    release.countDown();
+
+    assertThat(awaited(entered)).isTrue();
+    await().until(() -> waiting.join().timeLeft().compareTo(LONG) < 0);
   }
 
   private Failure failureOf(TestHandler.Work work) throws InterruptedException {
