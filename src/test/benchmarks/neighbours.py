@@ -3,6 +3,7 @@
 
 Each system gets one machine, three workers and jobs that return their payload of 1 KiB. A job is on disk before its
 caller hears of it, except with Ray, which keeps nothing. The callers are Python programs on the same processors.
+Grapevine's workers run Java in the requester's process, so see python_tasks.py for Python tasks.
 
 Run it from the root of the repository. It needs target/grapevine.jar and a JDK 25 (in JAVA_HOME or on the path),
 redis-server, nats-server 2.10 or later, and the packages celery, redis, nats-py and ray, and skips a system for

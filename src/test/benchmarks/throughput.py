@@ -2,7 +2,6 @@
 """Measures how many durable short jobs Grapevine does, each way beside its rival in the same run, and prints a table in Markdown.
 
     http     64 callers submit over HTTP and wait, beside a page that needs no store        needs wrk
-    python   the same with Python clients, and one caller alone, beside Celery, Ray, NATS   see neighbours.py
     starter  single jobs on PostgreSQL, beside db-scheduler                                 needs ./mvnw install
     bulk     bulk submissions on PostgreSQL, until the outcomes are stored, beside River    needs Go
     workers  as http, with 3, 12 and 24 workers in the requester's process                  needs wrk
@@ -31,7 +30,6 @@ from support.peers import as_arguments
 from support.postgres import Postgres
 
 HERE = pathlib.Path(__file__).parent
-CLIENT_WARM_UP = 5  # seconds, for Python clients and for the systems without a JIT compiler
 BULK_JOBS = 1000
 JOB = {"type": mirror.TYPE, "payload": neighbours.PAYLOAD}
 
@@ -115,7 +113,7 @@ class Rows:
 
     @functools.cached_property
     def shared_peer(self):
-        """The rows http, python and workers share this peer and its warm-up."""
+        """The rows http and workers share this peer and its warm-up."""
         return self.stack.enter_context(self.warm_peer(neighbours.WORKERS))
 
     def http(self):
@@ -124,20 +122,6 @@ class Rows:
         page_rates, page_costs = http_runs(self.shared_peer, max(1, self.options.seconds // 2), "session")
         yield "Over HTTP, jobs/s", {"Grapevine": job_rates, "HTTP alone": page_rates}
         yield "Over HTTP, µs of processor each", {"Grapevine": job_costs, "HTTP alone": page_costs}
-
-    def python(self):
-        def measure(name, system):
-            return neighbours.in_new_process(
-                neighbours.warm_figures, name, system.port, CLIENT_WARM_UP, self.options.seconds
-            )
-
-        figures = {"Grapevine": measure("grapevine-server", self.shared_peer)}
-        for name in filter(neighbours.is_installed, self.options.rivals):
-            with neighbours.running(name) as system:
-                figures[system.title] = measure(name, system)
-        titles = {"rate": "Python clients, jobs/s", "warm p50": "One caller, p50 ms", "warm p99": "One caller, p99 ms"}
-        for key, title in titles.items():
-            yield title, {system: found[key] for system, found in figures.items()}
 
     def starter(self):
         reports = {}
@@ -176,7 +160,7 @@ class Rows:
         yield "More workers, jobs/s", figures
 
 
-ROWS = {row.__name__: row for row in (Rows.http, Rows.python, Rows.starter, Rows.bulk, Rows.workers)}
+ROWS = {row.__name__: row for row in (Rows.http, Rows.starter, Rows.bulk, Rows.workers)}
 
 
 def plot(rows, file):
@@ -194,7 +178,6 @@ def main():
     parser.add_argument("--json", type=pathlib.Path, default="target/throughput.json", help="default: %(default)s")
     parser.add_argument("--seconds", type=int, default=5, help="of each run over HTTP (default: 5)")
     parser.add_argument("--bulk-calls", type=int, default=30, help="of each run in bulk (default: 30)")
-    parser.add_argument("--rivals", nargs="*", default=["celery", "ray", "nats"], help="default: %(default)s")
     parser.add_argument("--libraries", nargs="+", default=["Grapevine", "db-scheduler"], help="also knows JobRunr")
     options = parser.parse_args()
     rows = {}
