@@ -1,5 +1,5 @@
 # A worker for the tasks in tasks.py. Copy Grapevine's two wheels into this folder before you build it.
-# Another base image needs glibc, apt, and Python 3.15 or later.
+# Another base image needs glibc, apt, and Python 3.14 or later.
 ARG PYTHON_IMAGE=python:3.15-slim
 FROM ${PYTHON_IMAGE}
 RUN apt-get update && apt-get install -y --no-install-recommends tini && rm -rf /var/lib/apt/lists/*
