@@ -127,6 +127,7 @@ nav:
       - develop/tables.md
       - develop/extending.md
       - develop/children.md
+      - develop/slots.md
       - develop/files.md
       - develop/clusters.md
       - develop/tests.md
