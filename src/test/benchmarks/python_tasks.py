@@ -29,6 +29,7 @@ from pathlib import Path
 from typing import Any
 
 import psutil
+
 from figures import RUNS, median_and_range, print_header, print_row
 from support.http import free_port
 

@@ -101,7 +101,7 @@ export class SharedPolls {
     const wait = { id, ...Promise.withResolvers<Ended>() };
     // Node.js warns if one signal has many listeners, and a derived signal adds none.
     const own = signal && AbortSignal.any([signal]);
-    const abort = () => wait.reject(signal!.reason);
+    const abort = () => wait.reject(signal?.reason);
     own?.addEventListener('abort', abort);
     this.#waits.add(wait);
     this.#queue.push(wait);

@@ -105,7 +105,7 @@ public final class ProcessSession {
     try {
       String pid = Long.toString(session.first.pid());
       Process watchdog = quiet(inNewSession(List.of("/bin/sh", "-c", WATCHDOG, pid))).start();
-      var _ = session.first.onExit().thenRun(watchdog.toHandle()::destroyForcibly);
+      var _ = session.first.onExit().thenRun(watchdog::destroyForcibly);
       return session;
     } catch (IOException failed) {
       session.kill();
