@@ -1,6 +1,6 @@
 import contextlib
 import socket
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
@@ -8,7 +8,10 @@ import pytest
 
 import peer_tasks
 from grapevine import Client, Task, _running, _tasks, testing
-from support import TESTS, Gate, Program, Supervisor, grapevine
+from scripts import ONE_SLOT
+from slot_driver import Slot, Start
+from support import TESTS, Gate, Program, grapevine
+from worker_driver import Worker, working
 
 
 @pytest.fixture
@@ -18,9 +21,19 @@ def gate() -> Iterator[Gate]:
 
 
 @pytest.fixture
-def start(tmp_path: Path) -> Iterator[Callable[..., Supervisor]]:
+def start(tmp_path: Path) -> Iterator[Start]:
+    """Starts slots without a worker."""
     with contextlib.ExitStack() as stack:
-        yield lambda *args, **env: stack.enter_context(contextlib.closing(Supervisor(tmp_path, *args, **env)))
+        yield lambda *args, **more: stack.enter_context(contextlib.closing(Slot(tmp_path, *args, **more)))
+
+
+@pytest.fixture(scope="session")
+def worker(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Worker]:
+    """A real worker with one slot, which tests may crash and reload."""
+    folder = tmp_path_factory.mktemp("worker")
+    (folder / "queue.py").write_text("OWN = True")  # It must not keep a slot from starting.
+    with working(folder, ONE_SLOT) as worker:
+        yield worker
 
 
 @pytest.fixture

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from grapevine import JobFailed, around_job, job, task
-from support import Supervisor
+from slot_driver import Slot
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="Only Linux lists the open files.")
 
@@ -39,9 +39,9 @@ REFUSAL = "out.csv is still open for writing; close it, or wait for the program 
 
 
 @pytest.fixture(scope="module")
-def worker(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Supervisor]:
-    with contextlib.closing(Supervisor(tmp_path_factory.mktemp("tasks"), TASKS)) as supervisor:
-        yield supervisor.connect()
+def slot(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Slot]:
+    with contextlib.closing(Slot(tmp_path_factory.mktemp("tasks"), TASKS)) as slot:
+        yield slot
 
 
 @pytest.mark.parametrize(
@@ -55,15 +55,15 @@ def worker(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Supervisor]:
         "start(out, start_new_session=True)",
     ],
 )
-def test_returned_file_that_is_open_for_writing_fails_the_attempt(worker: Supervisor, action: str) -> None:
-    assert REFUSAL in worker.call("script", {"action": action}).error()
+def test_returned_file_that_is_open_for_writing_fails_the_attempt(slot: Slot, action: str) -> None:
+    assert REFUSAL in slot.call("script", {"action": action}).error("bad-result")
 
 
 @pytest.mark.parametrize(
     "value", ["{'pages': [out]}", "fan_out([take.job(out)])", "fan_out([take.job(1)], take, out)"]
 )
-def test_open_file_within_a_value_or_a_child_fails_the_attempt(worker: Supervisor, value: str) -> None:
-    assert REFUSAL in worker.call("script", {"action": "start(out)", "value": value}).error()
+def test_open_file_within_a_value_or_a_child_fails_the_attempt(slot: Slot, value: str) -> None:
+    assert REFUSAL in slot.call("script", {"action": "start(out)", "value": value}).error("bad-result")
 
 
 @pytest.mark.parametrize(
@@ -74,8 +74,8 @@ def test_open_file_within_a_value_or_a_child_fails_the_attempt(worker: Superviso
         "start(out); kept[-1].communicate(b'rows')",
     ],
 )
-def test_returned_file_that_nothing_writes_is_sent(worker: Supervisor, action: str) -> None:
-    assert [it["path"].read_text() for it in worker.call("script", {"action": action}).files] == ["rows"]
+def test_returned_file_that_nothing_writes_is_sent(slot: Slot, action: str) -> None:
+    assert [it["path"].read_text() for it in slot.call("script", {"action": action}).files] == ["rows"]
 
 
 def test_inline_job_fails_for_an_open_file_unless_a_hook_closes_it(inline: list[Any]) -> None:

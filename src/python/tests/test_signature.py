@@ -74,10 +74,14 @@ class Indescribable(BaseModel):
     value: int = Field(json_schema_extra=lambda _: 1 / 0)  # type: ignore[arg-type]
 
 
+def description_of(function: Callable[..., Any]) -> dict[str, Any]:
+    return describe(Task(function, "any", None, False, 1, None, 0, {}))
+
+
 def schemas_of(function: Callable[..., Any]) -> tuple[Any, Any]:
-    description = describe(Task(function, "any", None, False, {}))
+    description = description_of(function)
     payload, result = (
-        json.loads(it, parse_constant=pytest.fail) for it in (description.schema, description.result_schema)
+        json.loads(description[it], parse_constant=pytest.fail) for it in ("payloadSchema", "resultSchema")
     )
     return payload, result
 
@@ -140,7 +144,7 @@ def test_description_has_no_string_default(annotation: Any, default: str, is_sin
     function.__annotations__.update({"value": annotation, "return": annotation})
 
     assert all(schemas_of(function))
-    assert SECRET not in repr(describe(Task(function, "any", None, False, {})))
+    assert SECRET not in repr(description_of(function))
 
 
 def test_schema_has_the_numeric_defaults_of_a_model() -> None:

@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import math
 import sys
 from collections.abc import Iterator
 from typing import Any, assert_type
@@ -26,6 +27,15 @@ def test_submit_and_result_have_the_types_of_the_function(inline: list[Any]) -> 
     with pytest.raises(TypeError, match="retries is not a job option"):
         repeat.options(retries=1)  # type: ignore[call-arg]
     assert [(it["type"], it["status"]) for it in inline] == [("repeat", "SUCCEEDED"), ("repeat", "FAILED")]
+
+
+def test_task_can_be_called_directly() -> None:
+    @task(concurrency=2)
+    def direct(number: int) -> int:
+        job.progress(50)
+        return number + job.attempt
+
+    assert direct(1) == 2
 
 
 def test_async_task_runs_inline_within_an_event_loop() -> None:
@@ -166,3 +176,40 @@ def test_option_or_payload_that_a_call_would_drop_is_refused(inline: list[Any]) 
     with pytest.raises(TypeError, match="either a payload"):
         client.submit(echo, 1, payload_from="a")
     assert not inline
+
+
+async def takes_list(items: list[int]) -> list[int]:
+    return items
+
+
+@pytest.mark.parametrize(
+    ("options", "error"),
+    [
+        *(({"jobs_per_slot": it}, "jobs_per_slot .* from 1 to 1000") for it in (0, 1001, 1.5, "2")),
+        *(({"max_batch_size": it}, "max_batch_size .* from 1 to 500") for it in (0, 501, 1.5, "2")),
+        *(({"gpus": it}, "whole number, or a fraction") for it in (-1, 1.5, "1", math.nan, math.inf)),
+        ({"max_batch_size": 2, "jobs_per_slot": 2}, "cannot have both"),
+        ({"max_batch_size": 2, "max_attempts": 1}, "must allow a second attempt"),
+        ({"max_batch_size": 2, "delivery": "AT_MOST_ONCE"}, "must allow a second attempt"),
+    ],
+    ids=str,
+)
+def test_task_with_impossible_options_is_refused_and_not_declared(options: Any, error: str) -> None:
+    with pytest.raises(ValueError, match=error):
+        task(**options)(takes_list)
+    with pytest.raises(LookupError):
+        Client().submit("takes-list")
+
+
+def test_only_an_async_task_can_share_its_process() -> None:
+    with pytest.raises(TypeError, match="must be async"):
+        task(name="blocking", jobs_per_slot=2)(lambda: None)
+    assert task(jobs_per_slot=2, gpus=0.5)(takes_list).submit([1]).result() == [1]
+
+
+@pytest.mark.parametrize(
+    "function", [lambda: [], lambda a, b: a, lambda a=(): a, lambda *a: a, lambda *, a: a, lambda **a: a]
+)
+def test_batch_task_must_take_just_one_list(function: Any) -> None:
+    with pytest.raises(TypeError, match="must take just one list"):
+        task(name="batch", max_batch_size=2)(function)

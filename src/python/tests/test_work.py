@@ -1,21 +1,18 @@
 """Tests of the command `grapevine work`. A peer is slow to start, so one worker goes through all signals."""
 
-import asyncio
 import os
 import re
 import signal
 import subprocess
 import time
-from collections.abc import AsyncIterator, Callable, Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
 import httpx
 import pytest
-import watchfiles
 
 from grapevine import Client, JobFailed
-from grapevine._supervisor import watch
 from peer_tasks import locate
 from support import ON_LOOPBACK, PATIENCE, Gate, Program, api, grapevine
 
@@ -94,22 +91,6 @@ def test_workspace_is_in_the_data_folder_and_is_deleted(peer: Program, client: C
         assert time.monotonic() < deadline
 
 
-def test_reload_option_ignores_a_python_file_of_a_job(
-    peer: Program, client: Client, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    _, upload = locate.submit([Path(__file__)]).result(PATIENCE)
-    helper = str(peer.folder / "helper.py")
-    noticed: set[str] = set()
-
-    async def changes(*folders: Path, watch_filter: Any, **options: Any) -> AsyncIterator[object]:
-        noticed.update(it for it in (upload, helper) if watch_filter(watchfiles.Change.added, it))
-        yield noticed
-
-    monkeypatch.setattr(watchfiles, "awatch", changes)
-    asyncio.run(watch([], asyncio.Event()))
-    assert noticed == {helper}
-
-
 def test_error_of_a_node_script_is_its_message(tmp_path: Path) -> None:
     script = "throw new Error('no template in slot ' + process.env.GRAPEVINE_SLOT)"
     work = "work", "--type=render", "--server.port=0", *ON_LOOPBACK, "--", "node", "-e", script
@@ -134,6 +115,24 @@ def test_failed_import_ends_the_command_with_its_traceback(tmp_path: Path) -> No
     with grapevine(tmp_path, "work", "tasks.py") as command:
         assert command.await_end() == 1
         command.expect('tasks.py", line 1')
+        command.expect("Set GRAPEVINE_PYTHON")
+
+
+def test_crash_during_the_import_ends_the_command_and_is_named(tmp_path: Path) -> None:
+    (tmp_path / "tasks.py").write_text("import os; os.abort()")
+    with grapevine(tmp_path, "work", "tasks.py") as command:
+        assert command.await_end() == 1
+        command.expect("killed by SIGABRT")
+
+
+def test_worker_offers_nothing_during_the_import_and_can_end_then(tmp_path: Path, gate: Gate) -> None:
+    (tmp_path / "tasks.py").write_text(f"{TASKS}\nconnect({gate.port}).recv(1)")
+    with grapevine(tmp_path, "work", "tasks.py") as command:
+        waiter = gate.accept()
+        command.process.terminate()
+        command.await_end()
+        waiter.await_end()
+    assert "".join(command.lines) == ""
 
 
 @pytest.fixture
@@ -186,8 +185,11 @@ def test_worker_under_nohup_joins_reloads_drains_hands_back_and_leaves_no_proces
         long_waiter.await_end()
 
 
-def test_reload_option_follows_a_helper_shows_a_failure_and_adds_a_task(tmp_path: Path) -> None:
+def test_reload_option_ignores_an_upload_follows_a_helper_shows_a_failure_and_adds_a_task(
+    tmp_path: Path, gate: Gate
+) -> None:
     source = "import helper\nfrom grapevine import task\n@task\ndef side(): return helper.SIDE\n"
+    source += f"import gate, pathlib\n@task\ndef hold(file: pathlib.Path): gate.wait_at({gate.port})\n"
     (tmp_path / "tasks.py").write_text(source)
     (helper := tmp_path / "helper.py").write_text("SIDE = 'left'")
 
@@ -209,6 +211,7 @@ def test_reload_option_follows_a_helper_shows_a_failure_and_adds_a_task(tmp_path
     with grapevine(tmp_path, *work) as worker:
         worker.expect("The web UI is at")
         with connect() as client:
+            upload, waiter = client.submit("hold", Path(__file__)), gate.accept()
             old = version_of_job("side", "left")
             await_worker(lambda it: it["load"]["slots"] == 3)
             # A detected version is no attribute, so the jobs below overtake one that requires it.
@@ -218,6 +221,9 @@ def test_reload_option_follows_a_helper_shows_a_failure_and_adds_a_task(tmp_path
 
             helper.write_text("SIDE = (")
             worker.expect("The old code keeps running")
+            assert "Reloaded" not in "".join(worker.lines)
+            waiter.release()
+            upload.result(PATIENCE)
             failed = await_worker(lambda it: it.get("reloadFailure"))
             assert "SyntaxError in " in failed["reloadFailure"]
             assert failed["codeVersion"] == version_of_job("side", "left") == old
@@ -286,49 +292,3 @@ def test_worker_stops_although_the_reader_of_its_output_stalls(tmp_path: Path) -
             worker.process.wait(PATIENCE / 2)
         finally:
             worker.reading.set()
-
-
-def test_worker_exits_when_its_python_dies_although_the_reader_of_its_output_stalls(tmp_path: Path) -> None:
-    (tmp_path / "tasks.py").write_text(f"{LOUD}import os\n@task\ndef parent(): return os.getppid()")
-    settings = "--server.port=0", "--grapevine.access.open=true", *ON_LOOPBACK
-    with grapevine(tmp_path, "work", "tasks.py", *settings) as worker:
-        address = re.search(r"http://[^/ ]+", worker.expect("without a key"))
-        assert address
-        worker.reading.clear()
-        try:
-            with Client(address[0]) as client:
-                client.submit("loud", False).result(PATIENCE / 4)
-                os.kill(client.submit("parent").result(PATIENCE / 4), signal.SIGKILL)
-            assert worker.process.wait(PATIENCE / 4) == 1
-        finally:
-            worker.reading.set()
-
-
-BUFFERING = """
-import atexit, time
-from grapevine import task
-
-rows = []
-
-@atexit.register
-def save():
-    time.sleep(1)  # This is a slow upload, which a worker that does not wait would abandon.
-    with open("rows", "w") as file:
-        print(*rows, file=file)
-
-@task
-def record(row: str):
-    rows.append(row)
-"""
-
-
-def test_stopped_worker_exits_only_after_its_slots(tmp_path: Path) -> None:
-    (tmp_path / "tasks.py").write_text(BUFFERING)
-    with grapevine(tmp_path, "work", "tasks.py", "--server.port=0", *ON_LOOPBACK) as worker:
-        worker.expect("The web UI is at")
-        with Client(*((tmp_path / "data" / it).read_text() for it in ("address", "access.key"))) as client:
-            client.submit("record", "paid").result(PATIENCE)
-        worker.process.terminate()
-        worker.process.wait(PATIENCE)
-        assert (tmp_path / "rows").read_text() == "paid\n"
-    assert not [line for line in worker.lines if "Python process has exited" in line or "Exception" in line]
