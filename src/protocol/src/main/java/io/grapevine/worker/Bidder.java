@@ -551,7 +551,7 @@ final class Bidder {
     if (demand.reserved == 0) {
       releaseUnused(other -> other == demand && freeSlots(demand) == 0);
       if (freeSlots(demand) == 0) {
-        heard(demand, waiting + 1);
+        heard(demand, waiting);
         return false;
       }
       reserve(demand);
@@ -566,12 +566,15 @@ final class Bidder {
   }
 
   /**
-   * Records that an award arrived after its slot was reassigned, and doubles the time allowed for
-   * the requester's next award.
+   * Records that an award was declined because its slot was reassigned, so that its job waits at
+   * the requester again. Doubles the time allowed for the requester's next award.
    */
   void cameLate(Reservation bid) {
-    Optional.ofNullable(demands.get(bid.purpose()))
-        .ifPresent(it -> it.awardTime = min(it.awardTime.multipliedBy(2), config.reservation()));
+    Demand demand = demands.get(bid.purpose());
+    if (demand != null) {
+      heard(demand, demand.waiting + 1);
+      demand.awardTime = min(demand.awardTime.multipliedBy(2), config.reservation());
+    }
   }
 
   /** Whether the worker has become unable to do the jobs of this bid. */

@@ -34,6 +34,17 @@ class HeldJobsTest {
   }
 
   @Test
+  void slotIsFreeForOthersOnceTheLastHeldJobHasEnded() {
+    fixture
+        .hold(2, WorkerFixture.PAYLOAD.size(), TIME_LEFT, 0)
+        .payload(2, 1)
+        .completed(1)
+        .completed(2);
+
+    assertThat(fixture.offer(OTHER, 1).lines()).containsExactly("bid 1 for another");
+  }
+
+  @Test
   void heldJobThatGetsTheSlotWaitsForItsPayload() {
     assertThat(fixture.hold(2).completed(1).lines()).containsExactly("result #1");
     assertThat(fixture.payload(2, 1).lines()).containsExactly("start #2");

@@ -178,12 +178,16 @@ final class WorkerFixture {
   }
 
   WorkerFixture hold(int job, long payloadSize, Duration timeLeft) {
+    return hold(job, payloadSize, timeLeft, 100);
+  }
+
+  WorkerFixture hold(int job, long payloadSize, Duration timeLeft, int waiting) {
     Assignment assignment = assign(REQUESTER, job, 1, ECHO);
     return send(
         new WorkerEvent.AwardReceived(
             assignment,
             ECHO,
-            100,
+            waiting,
             payloadSize,
             PAYLOAD.digest(),
             timeLeft,
