@@ -120,7 +120,7 @@ def many(tasks: Any, row: str, warms_up: bool) -> Figures:
     for _ in range(1 + RUNS):
         run()
     figures = {"jobs/s": rates[1:], "processor ms for each": costs[1:]}
-    if row == "short":
+    if row != "embed":
         while warms_up and time.monotonic() - began < WARM_UP_SECONDS:
             run()
         for _ in range(RUNS):

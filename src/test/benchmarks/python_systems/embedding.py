@@ -12,7 +12,6 @@ def _model() -> tuple[Any, Any]:
 
     os.environ["TOKENIZERS_PARALLELISM"] = "false"
     tokenizer = tokenizers.Tokenizer.from_file(f"{os.environ['MODEL_FOLDER']}/tokenizer.json")
-    tokenizer.enable_padding()
     options = onnxruntime.SessionOptions()
     options.intra_op_num_threads = 1
     return tokenizer, onnxruntime.InferenceSession(f"{os.environ['MODEL_FOLDER']}/onnx/model.onnx", options)
@@ -20,9 +19,10 @@ def _model() -> tuple[Any, Any]:
 
 def vectors(sentences: list[str]) -> list[list[float]]:
     import numpy
+    import tokenizers
 
     tokenizer, session = _model()
-    encoded = tokenizer.encode_batch(sentences)
+    encoded = tokenizer.encode_batch(sentences, padding=tokenizers.Padding())
     ids, mask = numpy.array([it.ids for it in encoded]), numpy.array([it.attention_mask for it in encoded])
     tokens = session.run(None, {"input_ids": ids, "attention_mask": mask, "token_type_ids": 0 * ids})[0]
     sums = (tokens * mask[..., None].astype("float32")).sum(axis=1)
