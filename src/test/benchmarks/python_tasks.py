@@ -35,7 +35,7 @@ from support.http import free_port
 
 PROGRAMS = Path(sys.executable).parent
 WARM_UP_SECONDS = 75
-MODEL = "sentence-transformers/all-MiniLM-L6-v2"
+MODEL = "Xenova/all-MiniLM-L6-v2"  # The ONNX build of sentence-transformers/all-MiniLM-L6-v2.
 COUNTS = {"short": 3000, "waiting": 1000, "embed": 10_000}
 
 # The workers import python_systems/SYSTEM.py, which has the tasks and the system's usual way of collecting results.
