@@ -66,14 +66,14 @@ def _outcome(element: Any, signature: Signature, whole: Call) -> Body | Failure:
 
 def _with_own_files(outcome: Body | Failure, call: Call, calls: list[Call]) -> Body | Failure:
     """Copies result files out of the other jobs' folders, which the worker deletes when those jobs end."""
-    if isinstance(outcome, Failure):
+    if isinstance(outcome, Failure) or len(calls) == 1:
         return outcome
     layout = Layout(call.folder)
     try:
         for number, file in enumerate(outcome.all_files().values()):
-            if isinstance(path := file.pieces[0], Path) and len(calls) > 1:
-                if any(path.resolve().is_relative_to(it.folder) for it in calls):
-                    file.pieces = [Path(shutil.copyfile(path, layout.new_path(str(number))))]
+            path = file.pieces[0]
+            if isinstance(path, Path) and any(path.resolve().is_relative_to(it.folder) for it in calls):
+                file.pieces = [Path(shutil.copyfile(path, layout.new_path(str(number))))]
     except OSError as error:
         return failure_of(error)
     return outcome

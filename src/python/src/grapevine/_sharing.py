@@ -9,9 +9,9 @@ from collections.abc import Awaitable, Callable
 from typing import Any
 
 from grapevine._messages import Call, Connection, Failure, Message
-from grapevine._paths import add_suffixes, read_job
 from grapevine._running import failure_of, job, run
 from grapevine._tasks import declared
+from grapevine._values import add_suffixes, read_job
 
 MAX_LOG_PIECE = 1 << 20
 

@@ -27,11 +27,11 @@ from grapevine._forms import Body
 from grapevine._loading import load
 from grapevine._messages import Call, Connection, Failure, Message, Program
 from grapevine._options import as_members
-from grapevine._paths import add_suffixes, read_job, write_outcome
 from grapevine._running import SLOT_PID, failure_of, hooks, job, run, trace_of
 from grapevine._sharing import SharedSlot, route_output
 from grapevine._tasks import Task, declared
 from grapevine._transport import complete
+from grapevine._values import add_suffixes, read_job, write_outcome
 
 PROGRESS_SECONDS = 0.25
 

@@ -56,8 +56,8 @@ final class WorkCommand implements Callable<Integer> {
       names = "--concurrency",
       paramLabel = "N",
       description =
-          "The number of concurrent jobs; 1 by default. Tasks that set their own concurrency are"
-              + " counted separately.")
+          "The number of slots; 1 by default. A task with slots of its own gets as many, unless it"
+              + " sets its concurrency.")
   int concurrency = 1;
 
   @Option(names = "--only", paramLabel = "TASK", split = ",", description = "Run only these tasks.")

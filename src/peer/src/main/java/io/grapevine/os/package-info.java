@@ -1,6 +1,6 @@
 /**
- * Operating system detection and the environment of child processes. Any package may use this one,
- * except for the protocol's state machines and the network stack.
+ * Detects the operating system, controls child processes, and hands out GPUs. Any package may use
+ * this one, except for the protocol's state machines and the network stack.
  */
 @NullMarked
 package io.grapevine.os;

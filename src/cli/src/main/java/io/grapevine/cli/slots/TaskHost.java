@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.grapevine.cli.slots.LoadFailedException.Remedy;
 import io.grapevine.cli.slots.Slot.Seat;
+import io.grapevine.job.data.Bytes;
 import io.grapevine.os.NvidiaGpus;
 import io.grapevine.work.SlotTasks;
 import io.grapevine.work.WorkHandler;
@@ -38,9 +39,13 @@ public final class TaskHost {
   private volatile @Nullable Code code;
 
   /**
-   * @param first the slot that has read the files, which may since have exited
+   * @param sources what the first slot has recorded for the others
    */
-  private record Code(SlotPlan plan, Slot first) {}
+  private record Code(SlotPlan plan, String version, Bytes sources) {
+    Code(SlotPlan plan, Slot first) {
+      this(plan, first.ready().version(), Bytes.wrap(first.loaded.join().body()));
+    }
+  }
 
   /**
    * @param concurrency the number of slots for tasks that name none
@@ -71,8 +76,9 @@ public final class TaskHost {
         slots.removeFirst().stop();
         first.ended.join();
       }
-      startRest(new Code(plan, first), slots);
-      return install(new Code(plan, first), slots.iterator());
+      Code loaded = new Code(plan, first);
+      startRest(loaded, slots);
+      return install(loaded, slots.iterator());
     } catch (IOException failed) {
       slots.forEach(Slot::stop);
       throw failed;
@@ -87,14 +93,15 @@ public final class TaskHost {
     SlotPlan plan = current().plan();
     Slot first = fitting(plan, loaded(launch(plan.seats().getFirst(), READ_FILES)));
     List<Slot> slots = new ArrayList<>(List.of(first));
+    Code loaded = new Code(plan, first);
     try {
-      startRest(new Code(plan, first), slots);
+      startRest(loaded, slots);
     } catch (IOException failed) {
       slots.forEach(Slot::stop);
       throw failed;
     }
     synchronized (this) {
-      code = new Code(plan, first);
+      code = loaded;
       Iterator<Slot> next = slots.iterator();
       pools.forEach(it -> it.reload(next::next));
     }
@@ -102,7 +109,7 @@ public final class TaskHost {
 
   /** A hash of the project's source code, which is the same on every machine with that code. */
   public String version() {
-    return current().first().ready().version();
+    return current().version();
   }
 
   /** Stops all slots, and waits until they have exited. */
@@ -131,7 +138,7 @@ public final class TaskHost {
   private void startRest(Code wanted, List<Slot> slots) throws IOException {
     List<Seat> seats = wanted.plan().seats();
     for (Seat seat : seats.subList(slots.size(), seats.size())) {
-      slots.add(launch(seat, wanted.first().loaded.join().body()));
+      slots.add(launch(seat, wanted.sources().array()));
     }
     for (Slot slot : slots) {
       var _ = fitting(wanted.plan(), loaded(slot));
@@ -157,7 +164,7 @@ public final class TaskHost {
 
   private Slot replacement(Seat seat) throws IOException {
     Code wanted = current();
-    return fitting(wanted.plan(), loaded(launch(seat, wanted.first().loaded.join().body())));
+    return fitting(wanted.plan(), loaded(launch(seat, wanted.sources().array())));
   }
 
   private synchronized Slot launch(Seat seat, byte[] record) throws IOException {

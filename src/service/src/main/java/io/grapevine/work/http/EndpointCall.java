@@ -54,7 +54,6 @@ final class EndpointCall {
   private final BoundedHttpClient client;
   private final EndpointSlots slots;
   private final WorkContext job;
-  private final Content payload;
   private Backoff delay = FIRST_DELAY;
   private boolean hasBegun;
   private long sentAt;
@@ -69,7 +68,6 @@ final class EndpointCall {
     this.endpoint = endpoint;
     this.client = client;
     this.job = job;
-    this.payload = job.payload();
   }
 
   /**
@@ -221,6 +219,7 @@ final class EndpointCall {
   }
 
   private void setBody(HttpUriRequestBase request) {
+    Content payload = job.payload();
     Supplier<Stream<Bytes>> pieces;
     if (FormWriter.isNeededFor(payload)) {
       FormWriter form = new FormWriter(payload);
