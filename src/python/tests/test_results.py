@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import json
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import httpx
@@ -10,7 +11,7 @@ import pytest
 
 from grapevine import AsyncClient, Client, GrapevineError, Job, JobFailed, _async_client, _results
 from grapevine._forms import JSON, Body
-from support import PATIENCE, api, connections_of
+from support import PATIENCE, api, connections_of, until
 
 
 @pytest.fixture
@@ -39,7 +40,7 @@ def test_map_makes_no_request_for_a_single_job(client: Client, paths: list[str])
 
 
 @pytest.mark.parametrize("step", [1, -1])
-def test_one_request_brings_the_results_and_failures_of_submit_many(
+def test_only_failures_of_submit_many_need_a_request_of_their_own(
     client: Client, paths: list[str], step: int
 ) -> None:
     finish(client, jobs := client.submit_many("invert", [-1, 1] * 5))
@@ -48,7 +49,7 @@ def test_one_request_brings_the_results_and_failures_of_submit_many(
         with pytest.raises(JobFailed, match=f"^BadInput.*{failed.id}"):
             failed.result(PATIENCE)
         assert succeeded.result(PATIENCE) == 1
-    assert paths == ["jobs/results"]
+    assert paths == ["jobs/results"] * 5
 
 
 def test_concurrent_waits_share_a_request(client: Client, paths: list[str]) -> None:
@@ -92,8 +93,7 @@ def test_prefetching_stops_at_its_limit(client: Client, monkeypatch: pytest.Monk
     assert counts == [18, 1]
 
 
-def test_prefetched_failure_leads_to_a_later_retry(client: Client, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(_results, "FAILURE_SECONDS", 0)
+def test_prefetched_failure_leads_to_a_later_retry(client: Client) -> None:
     first, second = jobs = client.submit_many("mirror", [1, 2], delay="1h")
     assert first.cancel() and second.cancel()
     finish(client, jobs)
@@ -102,6 +102,20 @@ def test_prefetched_failure_leads_to_a_later_retry(client: Client, monkeypatch: 
     retry = api(client, "POST", f"jobs/{second.id}/retry").json()["id"]
     api(client, "POST", f"jobs/{retry}/run")
     assert second.result(PATIENCE) == 2
+
+
+def test_closed_map_cancels_the_retry_of_an_item(client: Client) -> None:
+    results = client.map("mirror", [1, 2], labels={"closed": "map"}, delay="1h")
+    with ThreadPoolExecutor(1) as thread:
+        first = thread.submit(next, results)
+        until(lambda: len(api(client, "GET", "jobs?label=closed=map").json()["items"]) == 2)
+        later, earlier = (it["id"] for it in api(client, "GET", "jobs?label=closed=map").json()["items"])
+        client.job(later).cancel()
+        retry = api(client, "POST", f"jobs/{later}/retry").json()["id"]
+        api(client, "POST", f"jobs/{earlier}/run")
+        assert first.result(PATIENCE) == 1
+    results.close()
+    assert client.job(retry).state()["status"] == "CANCELLED"
 
 
 def test_wait_for_a_sibling_times_out_with_the_reason(client: Client) -> None:

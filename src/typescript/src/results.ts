@@ -10,8 +10,6 @@ const IDS_PER_CALL = 1000;
 const MAX_PREFETCHED_LENGTH = 8 << 20;
 /** A poll costs the peer time for each id, and returns as soon as one job ends. A pause lets more of them end. */
 const PAUSE_MILLIS_PER_UNFINISHED_JOB = 0.25;
-/** Someone may retry a failed job, so a prefetched failure is soon out of date. */
-const FAILURE_MILLIS = 1000;
 
 /** A finished job, which has either a plain JSON `result` or its full `job`. A missing job has neither. */
 export interface Ended {
@@ -37,7 +35,7 @@ export class Siblings {
   isPolling = false;
   /** The block of each job that no caller has awaited yet. A block holds such jobs too. */
   readonly #blocks = new Map<string, Set<string>>();
-  readonly #prefetched = new Map<string, { ended: Ended; length: number; time: number }>();
+  readonly #prefetched = new Map<string, { ended: Ended; length: number }>();
   #lastBlock = new Set<string>();
   #nextPoll = 0;
 
@@ -54,9 +52,8 @@ export class Siblings {
     block?.delete(id);
     this.#blocks.delete(id);
     this.#prefetched.delete(id);
-    if (!found?.ended.job?.failure || performance.now() - found.time < FAILURE_MILLIS) return { ended: found?.ended, block };
-    for (const [other, { ended }] of this.#prefetched) if (ended.job?.failure) this.#prefetched.delete(other);
-    return { block };
+    // A failure may be out of date, since someone may have retried the job.
+    return { ended: found?.ended.job?.failure ? undefined : found?.ended, block };
   }
 
   async wait(id: string, block: Set<string>, signal?: AbortSignal): Promise<Ended> {
@@ -67,9 +64,8 @@ export class Siblings {
         const isFull = [...this.#prefetched.values()].reduce((sum, it) => sum + it.length, 0) >= MAX_PREFETCHED_LENGTH;
         const others = isFull ? [] : [...block].filter(other => !this.#prefetched.has(other));
         const { items, length, pause } = await poll(this.client, [id, ...others], signal);
-        const time = performance.now();
-        this.#nextPoll = time + pause;
-        for (const ended of items) if (block.has(ended.id)) this.#prefetched.set(ended.id, { ended, length: length / items.length, time });
+        this.#nextPoll = performance.now() + pause;
+        for (const ended of items) if (block.has(ended.id)) this.#prefetched.set(ended.id, { ended, length: length / items.length });
         if (items[0]?.id === id) return items[0];
       }
     } finally {

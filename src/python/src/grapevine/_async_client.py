@@ -692,22 +692,20 @@ class _Pending:
         self._delivered, self._released_at = [], time.monotonic()
 
     async def close(self) -> None:
-        """Releases all jobs. The peer skips the unfinished ones, so only those need to be cancelled first."""
-        released = await self._release([*self._delivered, *self.jobs])
-        unfinished = list({job._latest: job for job in self.jobs if job._latest not in released}.values())
+        """Cancels the remaining jobs, or the retries of those that have failed, and releases all."""
         with contextlib.suppress(GrapevineError):
-            for job in unfinished:
-                await job.cancel()
-            await self._release(unfinished)
+            for page in itertools.batched(self.jobs, IDS_PER_CALL, strict=False):
+                ended = (await fetch(page)).ended
+                for index, job in enumerate(page):
+                    state = ended.get(index)
+                    if not state or state.get("retriedBy"):
+                        await job.cancel()
+        await self._release([*self._delivered, *self.jobs])
 
-    async def _release(self, jobs: list[AsyncJob[Any]]) -> set[str]:
-        """Returns the ids of the jobs that the peer has released."""
-        released: set[str] = set()
+    async def _release(self, jobs: list[AsyncJob[Any]]) -> None:
         with contextlib.suppress(GrapevineError):  # On failure, the protection ends by itself.
             for page in itertools.batched([] if self._are_shared else jobs, IDS_PER_CALL, strict=False):
-                answer = (await page[0]._client._send("POST", "jobs/bulk/release", id_list(page))).json()
-                released |= {job._latest for job in page} - {it["id"] for it in answer["skipped"]}
-        return released
+                await page[0]._client._send("POST", "jobs/bulk/release", id_list(page))
 
 
 @contextlib.contextmanager

@@ -30,8 +30,6 @@ PARALLEL_POLLS = 64
 MAX_PREFETCHED_BYTES = 8 << 20
 # A poll costs the peer time for each id, and returns as soon as one job ends. A pause lets more of them end.
 _PAUSE_PER_UNFINISHED_JOB = 0.00025
-# Someone may retry a failed job, so a prefetched failure is soon out of date.
-FAILURE_SECONDS = 1
 
 
 @dataclass
@@ -75,11 +73,6 @@ def _plain(value: Any) -> State:
 class _Prefetched:
     state: State | None
     size: float
-    time: float
-
-    @property
-    def has_failed(self) -> bool:
-        return self.state is not None and self.state["status"] != "SUCCEEDED"
 
 
 class Siblings:
@@ -103,18 +96,14 @@ class Siblings:
             self._count += 1
 
     def take(self, job: AsyncJob[Any]) -> State | None:
-        """Returns the job's prefetched state, if any. The job is not prefetched again."""
+        """Returns the job's state if its success is prefetched. The job is not prefetched again."""
         if (block := self._unread.get(job._block)) is not None:
             block.pop(job, None)
             if not block:
                 self._unread.pop(job._block, None)
         found = self._prefetched.pop(job, None)
-        if found and found.has_failed and time.monotonic() - found.time >= FAILURE_SECONDS:
-            for other, prefetched in self._prefetched.copy().items():
-                if prefetched.has_failed:
-                    self._prefetched.pop(other, None)
-            return None
-        return found.state if found else None
+        # A failure may be out of date, since someone may have retried the job.
+        return found.state if found and found.state and found.state["status"] == "SUCCEEDED" else None
 
     async def wait(self, job: AsyncJob[Any], deadline: float) -> State | None:
         self.is_polling = True
@@ -129,7 +118,7 @@ class Siblings:
                 self._next_poll = now + page.pause
                 for index, state in page.ended.items():
                     if jobs[index] in self._unread.get(job._block, ()):
-                        self._prefetched[jobs[index]] = _Prefetched(state, page.size / len(page.ended), now)
+                        self._prefetched[jobs[index]] = _Prefetched(state, page.size / len(page.ended))
                 if 0 in page.ended:
                     return page.ended[0]
                 if not wait:

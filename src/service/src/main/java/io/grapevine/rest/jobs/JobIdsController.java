@@ -32,7 +32,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.MediaType;
@@ -133,13 +132,13 @@ final class JobIdsController {
   @PostMapping(path = "/finished", consumes = MediaType.APPLICATION_JSON_VALUE)
   @Requires(AccessLevel.READ)
   Finished findFinished(@RequestBody Ids body, Caller caller) {
-    Set<JobId> unfinished = store.unfinishedAmong(body.ids());
+    Map<JobId, JobHead> heads = heads(body.distinct(), caller);
     List<JobId> ids =
         body.distinct().stream()
-            .filter(it -> !unfinished.contains(it))
+            .filter(it -> !isUnfinished(heads.get(it)))
             .limit(MAX_FINISHED)
             .toList();
-    List<Results.Item> items = page(ids, heads(ids, caller), _ -> false).items();
+    List<Results.Item> items = page(ids, heads, _ -> false).items();
     return new Finished(
         items.stream().map(Results.Item::job).filter(Objects::nonNull).toList(),
         items.stream().filter(it -> it.job() == null).map(Results.Item::id).toList());
