@@ -201,3 +201,49 @@ def test_reload_lets_shared_jobs_finish_beside_new_ones(worker: Worker, gate: Ga
     waiter.release()
     assert old.result(PATIENCE) == "old"
     process.await_end()
+
+
+def test_job_that_times_out_while_another_blocks_the_loop_is_handed_back(worker: Worker, gate: Gate) -> None:
+    pid = run(worker, "return os.getpid()")
+    blocker, trigger = start(worker, f"await pause_at({gate.port}); wait_at({gate.port})"), gate.accept()
+    # This job lets the blocker go on, so that the loop is blocked before its own time is up.
+    body = f"""
+        if os.getpid() == {pid}:
+            connect({gate.port}).recv(1)
+            await asyncio.Future()
+        return list(running)
+    """
+    beside, waiter = start(worker, body, attempt_timeout="3s"), gate.accept()
+    trigger.release()
+    waiter.release()
+    gate.accept().await_end()
+    blocker.cancel()
+    assert beside.result(PATIENCE) == [beside.id]
+    assert ends_of(beside) == ["HANDED_BACK", "SUCCEEDED"]
+
+
+@pytest.mark.parametrize(
+    "left",
+    [
+        "left = asyncio.Future(); left.set_exception(OSError('token of Ada'))",
+        "left = type('Left', (), {'__del__': lambda _: print('token of Ada')})(); left.cycle = left",
+    ],
+)
+def test_what_a_finalizer_writes_reaches_no_other_job(worker: Worker, left: str) -> None:
+    worker.program.lines.clear()
+    run(worker, f"{left}; sys.left = left")
+    other = start(worker, "import gc; del sys.left; gc.collect()")
+    other.result(PATIENCE)
+    assert "Ada" not in other.log()
+    assert other.id not in worker.program.expect("token of Ada")
+
+
+def test_threads_of_earlier_jobs_hold_up_no_later_one(worker: Worker) -> None:
+    body = """
+        sys.stuck = threading.Event()
+        for _ in range(40):
+            asyncio.get_running_loop().run_in_executor(None, sys.stuck.wait)
+    """
+    run(worker, body)
+    later = start(worker, "await asyncio.to_thread(sys.stuck.set); return 1", attempt_timeout="30s")
+    assert later.result(PATIENCE) == 1

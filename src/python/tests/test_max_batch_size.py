@@ -17,6 +17,11 @@ TASKS = f"""{SCRIPT}
 import threading
 from grapevine import fan_out
 
+def scratch(letter, items):
+    file = Path("scratch%s" % items.index("scratch(%r, items)" % letter)).absolute()
+    file.write_text(letter * 4_000_000)
+    return file
+
 def throw(error):
     raise error
 
@@ -214,3 +219,12 @@ def test_async_call_gets_and_returns_a_file_for_each_job(worker: Worker, gate: G
     worker.await_taken(*(jobs := [worker.client.submit("shout", tmp_path / it) for it in "abc"]))
     waiter.release()
     assert results(jobs) == [b"A of 3", b"B of 3", b"C of 3"]
+
+
+def test_next_call_does_not_overwrite_the_files_of_the_last_one(worker: Worker, gate: Gate) -> None:
+    with busy(worker, gate):
+        jobs = {it: submit(worker, f"scratch({it!r}, items)") for it in "abcdefg"}
+        worker.await_taken(*jobs.values())
+    for letter, job in jobs.items():
+        content = job.save(worker.folder / letter, PATIENCE).read_text()
+        assert (set(content), len(content), ends_of(job)) == ({letter}, 4_000_000, ["SUCCEEDED"])

@@ -2,10 +2,13 @@
 
 import asyncio
 import contextlib
+import contextvars
+import gc
 import io
 import sys
 import threading
 from collections.abc import Awaitable, Callable
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from grapevine._messages import Call, Connection, Failure, Message
@@ -14,6 +17,19 @@ from grapevine._tasks import declared
 from grapevine._values import add_suffixes, read_job
 
 MAX_LOG_PIECE = 1 << 20
+# Threads start on demand. The usual few would be taken by a few jobs, or by threads that outlive their jobs.
+MAX_THREADS = 10_000
+
+_collecting: set[int] = set()
+"""The thread that collects garbage. What finalizers write there may be about any job."""
+
+
+def _note_collection(phase: str, _: object) -> None:
+    (_collecting.add if phase == "start" else _collecting.discard)(threading.get_ident())
+
+
+def _report_to_no_job(loop: asyncio.AbstractEventLoop, about: dict[str, Any]) -> None:
+    contextvars.Context().run(loop.default_exception_handler, about)
 
 
 class _JobOutput(io.FileIO):
@@ -24,7 +40,7 @@ class _JobOutput(io.FileIO):
         self._connection = connection
 
     def write(self, data: Any) -> int:
-        if not (job._is_shared and (call := job._call)):
+        if not (job._is_shared and (call := job._call)) or threading.get_ident() in _collecting:
             return super().write(data)
         text = bytes(data).decode(errors="replace")
         for start in range(0, len(text), MAX_LOG_PIECE):
@@ -53,6 +69,9 @@ class SharedSlot:
     def serve(self, first: Call) -> None:
         """Runs jobs until the worker stops this slot."""
         job._is_shared = True
+        gc.callbacks.append(_note_collection)
+        self._loop.set_exception_handler(self._loop.get_exception_handler() or _report_to_no_job)
+        self._loop.set_default_executor(ThreadPoolExecutor(MAX_THREADS))
         self._start(first)
         (reader := threading.Thread(target=self._read, daemon=True)).start()
         while self._tasks or not self._is_stopped:
@@ -63,8 +82,15 @@ class SharedSlot:
 
     def _read(self) -> None:
         while message := self._connection.receive():
+            if message[0]["is"] == "cancel" and self._occupant() not in (None, message[0]["id"]):
+                self._connection.send(({"is": "blocked", "id": message[0]["id"]}, b""))
             self._loop.call_soon_threadsafe(self._handle, message)
         self._loop.call_soon_threadsafe(self._stop)
+
+    def _occupant(self) -> int | None:
+        """Returns the id of the job whose code the loop is running right now."""
+        task = asyncio.current_task(self._loop)
+        return call.id if task and (call := task.get_context().get(job._own)) else None
 
     def _handle(self, message: Message) -> None:
         if message[0]["is"] == "job":

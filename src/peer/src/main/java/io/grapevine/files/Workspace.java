@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -55,8 +56,8 @@ public final class Workspace implements AutoCloseable {
   private final Map<Path, Known> known = new HashMap<>();
 
   private @Nullable Path folder;
-  private @Nullable CompletionStage<?> lastUse;
-  private boolean isClosed;
+  private volatile @Nullable CompletionStage<?> lastUse;
+  private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
 
   private record Known(PlainFile file, Map<String, Object> version, boolean isInput) {}
 
@@ -80,7 +81,7 @@ public final class Workspace implements AutoCloseable {
    * Like {@link #folder}, but leaves it to another process to create the folder if it needs one.
    */
   public synchronized Path path() throws IOException {
-    if (isClosed) {
+    if (closed.isDone()) {
       throw new IOException("the attempt has ended, and its folder has been deleted");
     }
     if (folder == null) {
@@ -200,19 +201,25 @@ public final class Workspace implements AutoCloseable {
         && Files.isWritable(requireNonNull(file.getParent()));
   }
 
+  /** Completes when the attempt has ended, so that the files of its result have been stored. */
+  public CompletionStage<Boolean> closed() {
+    return closed;
+  }
+
   /** Postpones the deletion, for a process that uses the folder beyond the attempt's end. */
-  public synchronized void keepUntil(CompletionStage<?> lastUse) {
+  public void keepUntil(CompletionStage<?> lastUse) {
     this.lastUse = lastUse;
   }
 
   /** Deletes the folder and its remaining contents. */
   @Override
-  public synchronized void close() {
-    isClosed = true;
-    if (lastUse == null) {
+  public void close() {
+    closed.complete(true);
+    CompletionStage<?> later = lastUse;
+    if (later == null) {
       delete();
     } else {
-      var _ = lastUse.thenRunAsync(this::delete);
+      var _ = later.thenRunAsync(this::delete);
     }
   }
 

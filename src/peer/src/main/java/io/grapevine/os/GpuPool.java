@@ -20,6 +20,8 @@ public final class GpuPool {
   private final double size;
 
   /**
+   * Creates a pool of these GPUs.
+   *
    * @param held the shares that are taken for good, as {@link #taken} of another pool returns them
    */
   public GpuPool(List<NvidiaGpus.Device> devices, Map<String, Double> held) {

@@ -34,6 +34,8 @@ public record NvidiaGpus(List<Device> devices, @Nullable String problem) {
   private static @Nullable NvidiaGpus found;
 
   /**
+   * One GPU.
+   *
    * @param id the word that selects this GPU in {@link #VISIBLE}
    */
   public record Device(String id, String model) {}

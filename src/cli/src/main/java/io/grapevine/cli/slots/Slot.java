@@ -176,6 +176,12 @@ final class Slot {
           running.job().context.progress(percent, message);
         }
       }
+      case SlotMessage.Blocked(long id) -> {
+        Running running = jobs.get(id);
+        if (running != null) {
+          running.job().isBlocked = true;
+        }
+      }
       case SlotMessage.Result it -> answered(it.id(), frame);
       case SlotMessage.Failure it -> answered(it.id(), frame);
       case SlotMessage.Load _, SlotMessage.Job _, SlotMessage.Cancel _ ->

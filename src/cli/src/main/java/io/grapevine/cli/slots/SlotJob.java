@@ -26,6 +26,9 @@ final class SlotJob {
 
   final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
 
+  /** Whether another job occupied their shared process when this one was cancelled. */
+  volatile boolean isBlocked;
+
   private final WorkerOutput output;
   private final URI folder;
   private final Value payload;

@@ -2,7 +2,6 @@ package io.grapevine.cli.slots;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
-import com.fasterxml.jackson.annotation.JsonSubTypes.Type;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.net.URI;
 import java.util.List;
@@ -14,15 +13,16 @@ import org.jspecify.annotations.Nullable;
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "is")
 @JsonSubTypes({
-  @Type(value = SlotMessage.Load.class, name = "load"),
-  @Type(value = SlotMessage.Job.class, name = "job"),
-  @Type(value = SlotMessage.Cancel.class, name = "cancel"),
-  @Type(value = SlotMessage.Ready.class, name = "ready"),
-  @Type(value = SlotMessage.NotLoaded.class, name = "not-loaded"),
-  @Type(value = SlotMessage.Log.class, name = "log"),
-  @Type(value = SlotMessage.Progress.class, name = "progress"),
-  @Type(value = SlotMessage.Result.class, name = "result"),
-  @Type(value = SlotMessage.Failure.class, name = "failure")
+  @JsonSubTypes.Type(value = SlotMessage.Load.class, name = "load"),
+  @JsonSubTypes.Type(value = SlotMessage.Job.class, name = "job"),
+  @JsonSubTypes.Type(value = SlotMessage.Cancel.class, name = "cancel"),
+  @JsonSubTypes.Type(value = SlotMessage.Ready.class, name = "ready"),
+  @JsonSubTypes.Type(value = SlotMessage.NotLoaded.class, name = "not-loaded"),
+  @JsonSubTypes.Type(value = SlotMessage.Log.class, name = "log"),
+  @JsonSubTypes.Type(value = SlotMessage.Progress.class, name = "progress"),
+  @JsonSubTypes.Type(value = SlotMessage.Blocked.class, name = "blocked"),
+  @JsonSubTypes.Type(value = SlotMessage.Result.class, name = "result"),
+  @JsonSubTypes.Type(value = SlotMessage.Failure.class, name = "failure")
 })
 sealed interface SlotMessage {
   /**
@@ -36,6 +36,8 @@ sealed interface SlotMessage {
       implements SlotMessage {}
 
   /**
+   * One attempt, whose body is its payload.
+   *
    * @param id the number by which other messages refer to this attempt
    * @param folder the attempt's folder, which exists only if the payload has files
    * @param more whether another job of the same call follows
@@ -57,6 +59,8 @@ sealed interface SlotMessage {
   record Ready(List<TaskDescription> tasks, String version) implements SlotMessage {}
 
   /**
+   * The tasks could not be imported.
+   *
    * @param lacksLibrary whether another interpreter might help
    */
   record NotLoaded(String error, boolean lacksLibrary) implements SlotMessage {}
@@ -64,6 +68,9 @@ sealed interface SlotMessage {
   record Log(long id, String text) implements SlotMessage {}
 
   record Progress(long id, int percent, String message) implements SlotMessage {}
+
+  /** A cancelled job cannot end, because another one occupies the event loop that they share. */
+  record Blocked(long id) implements SlotMessage {}
 
   record Result(long id, Value value) implements SlotMessage {}
 
@@ -77,6 +84,8 @@ sealed interface SlotMessage {
   record Value(String mediaType, List<File> files, @Nullable URI body) {}
 
   /**
+   * A file of a payload or a result.
+   *
    * @param place the JSON pointer of the file within its value
    */
   record File(String place, String name, String mediaType, URI path) {}

@@ -3,6 +3,7 @@ package io.grapevine.cli.slots;
 import static java.util.Objects.requireNonNull;
 
 import io.grapevine.cli.slots.Slot.Seat;
+import io.grapevine.cli.slots.SlotConnection.Frame;
 import io.grapevine.cli.slots.SlotJob.Outcome;
 import io.grapevine.job.JobId;
 import io.grapevine.limits.Backoff;
@@ -26,8 +27,8 @@ import java.util.function.Supplier;
  * <p>The pool takes only as many jobs as its usable slots are meant for, and returns the others to
  * their requesters. So a job waits here only for calls that are already running, each of which has
  * a timeout. Usually it does not wait at all. It does if its task takes lists, and the next free
- * slot then gets all jobs that are there. It also does if it was lost in the crash of a shared
- * process: it may have been the cause, so it waits until it can run alone.
+ * slot then gets all jobs that are there. It also does if it was in a shared process that crashed
+ * or hung: it may have been the cause, so it waits until it can run alone.
  */
 final class SlotPool {
   private static final Backoff FIRST_BACKOFF =
@@ -178,19 +179,35 @@ final class SlotPool {
     return true;
   }
 
+  /**
+   * A result's files may lie outside the job's folder, where the slot's next call could overwrite
+   * them. So the job keeps its place until they are stored.
+   */
   private synchronized void ended(SlotJob job, Outcome outcome) {
+    if (outcome instanceof Outcome.Answered(Frame(SlotMessage.Result result, _))
+        && !result.value().files().isEmpty()) {
+      var _ = job.context.workspace().closed().thenRun(() -> release(job, outcome));
+    } else {
+      release(job, outcome);
+    }
+    job.end(outcome);
+  }
+
+  private synchronized void release(SlotJob job, Outcome outcome) {
     Call call = requireNonNull(running.remove(job));
     Place place = call.place();
     call.open().remove(job);
-    call.wanted().remove(job);
+    boolean isCancelled = !call.wanted().remove(job);
     place.jobs--;
     if (call.open().isEmpty()) {
       place.calls--;
       place.isExclusive = false;
     }
-    if (outcome instanceof Outcome.Answered) {
+    if (outcome instanceof Outcome.Answered && !isCancelled) {
       suspects.remove(job.jobId());
-    } else if (outcome instanceof Outcome.Crashed && isShared()) {
+    } else if (isShared()
+        && (outcome instanceof Outcome.Crashed
+            || (outcome instanceof Outcome.Displaced && isCancelled))) {
       suspects.add(job.jobId());
     }
     boolean isWornOut = rules.maxJobs() > 0 && place.jobsOfSlot >= rules.maxJobs();
@@ -201,7 +218,6 @@ final class SlotPool {
       }
     }
     dispatch();
-    job.end(outcome);
   }
 
   private boolean isShared() {
@@ -228,13 +244,20 @@ final class SlotPool {
     if (call == null) {
       waiting.remove(job);
       job.end(new Outcome.NotStarted("the job was cancelled"));
-    } else if (isShared()) {
-      call.slot().cancel(job);
-    } else if (call.wanted().remove(job) && call.wanted().isEmpty()) {
-      call.slot().interrupt(job, Duration.ofNanos(System.nanoTime() - call.startNanos()));
+    } else if (call.wanted().remove(job) && call.wanted().isEmpty() && !job.outcome.isDone()) {
+      if (isShared()) {
+        call.slot().cancel(job);
+      } else {
+        call.slot().interrupt(job, Duration.ofNanos(System.nanoTime() - call.startNanos()));
+      }
     }
     dispatch();
     return call != null && call.size() == 1;
+  }
+
+  /** Lets the job run alone when it returns. */
+  synchronized void suspect(SlotJob job) {
+    suspects.add(job.jobId());
   }
 
   synchronized void dumpStacks(SlotJob job) {

@@ -124,6 +124,11 @@ final class TaskHandler implements ReadinessReporter {
       context.workspace().keepUntil(job.outcome);
       String trace = pool.cancel(job) ? traceOf(job) : "";
       report(job, "was interrupted", began, "");
+      if (job.isBlocked && !job.outcome.isDone()) {
+        // Alone, it cannot be blocked again, so a timeout then counts.
+        pool.suspect(job);
+        throw handedBack("Another job has blocked its process.");
+      }
       if (trace.isEmpty()) {
         throw stopped;
       }
@@ -141,11 +146,13 @@ final class TaskHandler implements ReadinessReporter {
       case Outcome.Crashed(String how) -> throw WorkFailedException.retryable(how);
       case Outcome.NotStarted(String why) -> throw WorkFailedException.deferred(why);
       case Outcome.Displaced() ->
-          throw new WorkFailedException(
-              Failure.transientFailure(
-                  FailureCode.WORKER_STOPPING,
-                  "Its process was replaced, because another job in it did not end."));
+          throw handedBack("Its process was replaced, because another job in it did not end.");
     };
+  }
+
+  /** As at a shutdown, this uses no attempt. */
+  private static WorkFailedException handedBack(String why) {
+    return new WorkFailedException(Failure.transientFailure(FailureCode.WORKER_STOPPING, why));
   }
 
   private WorkFailedException failure(SlotMessage.Failure sent) {

@@ -48,6 +48,8 @@ public final class TaskHost {
   }
 
   /**
+   * Creates a host without slots.
+   *
    * @param concurrency the number of slots for tasks that name none
    * @param maxJobs the number of jobs after which a slot is replaced; 0 for no limit
    */

@@ -222,9 +222,15 @@ final class HandlerRun {
     over = true;
     scheduled.forEach(action -> action.cancel(false));
     if (stopReason instanceof RunResult.Failed(Failure reason)
-        && byHandler instanceof RunResult.Failed(Failure own)
-        && own.stackTrace() != null) {
-      return new RunResult.Failed(reason.with(own.stackTrace()));
+        && byHandler instanceof RunResult.Failed(Failure own)) {
+      // A handler that hands its job back knows that the job was not to blame for the timeout.
+      if (reason.code() == FailureCode.DEADLINE_EXCEEDED
+          && own.code() == FailureCode.WORKER_STOPPING) {
+        return byHandler;
+      }
+      if (own.stackTrace() != null) {
+        return new RunResult.Failed(reason.with(own.stackTrace()));
+      }
     }
     return requireNonNullElse(stopReason, byHandler);
   }
