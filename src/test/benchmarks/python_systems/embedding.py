@@ -11,7 +11,7 @@ def _model() -> tuple[Any, Any]:
     import tokenizers
 
     os.environ["TOKENIZERS_PARALLELISM"] = "false"
-    tokenizer = tokenizers.Tokenizer.from_file(f"{os.environ['MODEL_FOLDER']}/tokenizer.json")
+    tokenizer = tokenizers.Tokenizer.from_file(f"{os.environ['MODEL_FOLDER']}/tokenizer.json").compile()
     options = onnxruntime.SessionOptions()
     options.intra_op_num_threads = 1
     return tokenizer, onnxruntime.InferenceSession(f"{os.environ['MODEL_FOLDER']}/onnx/model.onnx", options)
