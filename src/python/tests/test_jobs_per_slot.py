@@ -12,8 +12,10 @@ from worker_driver import Worker, ends_of, error_of, is_waiting, working
 
 TASKS = f"""{SCRIPT}
 import contextvars, threading
+import django.conf, django.db
 from grapevine import around_job
 
+django.conf.settings.configure(DATABASES=dict(default=dict(ENGINE="django.db.backends.sqlite3", NAME="db")))
 hooked, running = contextvars.ContextVar("hooked"), set()
 
 @around_job
@@ -203,9 +205,12 @@ def test_reload_lets_shared_jobs_finish_beside_new_ones(worker: Worker, gate: Ga
     process.await_end()
 
 
-def test_job_that_times_out_while_another_blocks_the_loop_is_handed_back(worker: Worker, gate: Gate) -> None:
+@pytest.mark.parametrize("block", ["wait_at(%s)", "held = connect(%s); ctypes.PyDLL(None).pause()"])
+def test_job_that_times_out_while_another_blocks_the_loop_is_handed_back(
+    worker: Worker, gate: Gate, block: str
+) -> None:
     pid = run(worker, "return os.getpid()")
-    blocker, trigger = start(worker, f"await pause_at({gate.port}); wait_at({gate.port})"), gate.accept()
+    blocker, trigger = start(worker, f"await pause_at({gate.port}); {block % gate.port}"), gate.accept()
     # This job lets the blocker go on, so that the loop is blocked before its own time is up.
     body = f"""
         if os.getpid() == {pid}:
@@ -247,3 +252,15 @@ def test_threads_of_earlier_jobs_hold_up_no_later_one(worker: Worker) -> None:
     run(worker, body)
     later = start(worker, "await asyncio.to_thread(sys.stuck.set); return 1", attempt_timeout="30s")
     assert later.result(PATIENCE) == 1
+
+
+def test_broken_connection_of_django_reaches_no_later_job(worker: Worker) -> None:
+    body = """
+        from asgiref.sync import sync_to_async
+        def query():
+            row = django.db.connection.cursor().execute("SELECT 1").fetchone()
+            django.db.connection.connection.close()
+            return row
+        return await sync_to_async(query)()
+    """
+    assert [run(worker, body) for _ in range(2)] == [[1], [1]]

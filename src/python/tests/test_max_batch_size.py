@@ -9,7 +9,7 @@ import pytest
 
 from grapevine import Job
 from scripts import SCRIPT
-from support import PATIENCE, Gate
+from support import PATIENCE, Gate, until
 from worker_driver import Worker, ends_of, error_of, is_waiting, working
 
 # Each job of `evaluate` is an expression, which can see the `items` of its call.
@@ -228,3 +228,21 @@ def test_next_call_does_not_overwrite_the_files_of_the_last_one(worker: Worker, 
     for letter, job in jobs.items():
         content = job.save(worker.folder / letter, PATIENCE).read_text()
         assert (set(content), len(content), ends_of(job)) == ({letter}, 4_000_000, ["SUCCEEDED"])
+
+
+def test_slot_exits_only_after_the_files_of_its_last_call_are_stored(tmp_path: Path, gate: Gate) -> None:
+    source = f"""{TASKS}
+import tempfile
+temporary = tempfile.TemporaryDirectory()
+
+def doomed(size):
+    (file := Path(temporary.name, str(size))).write_bytes(bytes(size))
+    return file
+"""
+    with working(tmp_path, source, "--max-jobs=2") as worker:
+        with busy(worker, gate):
+            jobs = [submit(worker, f"doomed({size})") for size in (1, 90_000_000, 90_000_001)]
+            worker.await_taken(*jobs)
+        for job in jobs:
+            until(lambda: job.state()["finishedAt"])  # noqa: B023
+        assert [ends_of(job) for job in jobs] == [["SUCCEEDED"]] * 3

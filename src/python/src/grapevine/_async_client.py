@@ -697,8 +697,7 @@ class _Pending:
             for page in itertools.batched(self.jobs, IDS_PER_CALL, strict=False):
                 ended = (await fetch(page)).ended
                 for index, job in enumerate(page):
-                    state = ended.get(index)
-                    if not state or state.get("retriedBy"):
+                    if index not in ended or (ended[index] or {}).get("retriedBy"):
                         await job.cancel()
         await self._release([*self._delivered, *self.jobs])
 

@@ -7,7 +7,7 @@ import logging
 import os
 import sys
 import time
-from collections.abc import Iterator
+from collections.abc import AsyncIterator, Iterator
 from importlib.machinery import FrozenImporter, PathFinder
 from pathlib import Path
 from typing import Any
@@ -33,7 +33,7 @@ def load(program: Program) -> list[Task[..., Any, Any]]:
         importlib.import_module("django").setup()
     for name in names:
         importlib.import_module(_own_name(name, clashes))
-    if "django.db" in sys.modules and sys.modules["django.conf"].settings.configured:
+    if uses_django():
         hooks.insert(0, _django_connections)
     if not declared:
         raise ImportError(
@@ -84,6 +84,21 @@ def _name_of(file: Path) -> str:
     if name.partition(".")[0] in sys.modules:
         raise ImportError(f"A module named {name.partition('.')[0]} already exists. Rename {file}.")
     return name
+
+
+def uses_django() -> bool:
+    return "django.db" in sys.modules and sys.modules["django.conf"].settings.configured
+
+
+@contextlib.asynccontextmanager
+async def own_django_connections() -> AsyncIterator[None]:
+    """Gives a job in a shared process a thread and connections of its own, as ASGI does for a request."""
+    sync = importlib.import_module("asgiref.sync")
+    async with sync.ThreadSensitiveContext():
+        try:
+            yield
+        finally:
+            await sync.sync_to_async(sys.modules["django.db"].connections.close_all)()
 
 
 @contextlib.contextmanager

@@ -11,6 +11,7 @@ from collections.abc import Awaitable, Callable
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
+from grapevine._loading import own_django_connections, uses_django
 from grapevine._messages import Call, Connection, Failure, Message
 from grapevine._running import failure_of, job, run
 from grapevine._tasks import declared
@@ -82,8 +83,8 @@ class SharedSlot:
 
     def _read(self) -> None:
         while message := self._connection.receive():
-            if message[0]["is"] == "cancel" and self._occupant() not in (None, message[0]["id"]):
-                self._connection.send(({"is": "blocked", "id": message[0]["id"]}, b""))
+            if message[0]["is"] == "cancel" and self._occupant() == message[0]["id"]:
+                self._acknowledge(message[0]["id"])  # The job itself may be blocking the loop.
             self._loop.call_soon_threadsafe(self._handle, message)
         self._loop.call_soon_threadsafe(self._stop)
 
@@ -96,7 +97,11 @@ class SharedSlot:
         if message[0]["is"] == "job":
             self._start(read_job(*message))
         elif task := self._tasks.get(message[0]["id"]):
+            self._acknowledge(message[0]["id"])
             task.cancel()
+
+    def _acknowledge(self, id: int) -> None:
+        self._connection.send(({"is": "cancelling", "id": id}, b""))
 
     def _start(self, call: Call) -> None:
         self._tasks[call.id] = task = self._loop.create_task(_perform(call))
@@ -117,7 +122,8 @@ class SharedSlot:
 
 async def _perform(call: Call) -> Any:
     async def finish(awaitable: Awaitable[Any]) -> Any:
-        return await awaitable
+        async with own_django_connections() if uses_django() else contextlib.nullcontext():
+            return await awaitable
 
     try:
         add_suffixes(call)

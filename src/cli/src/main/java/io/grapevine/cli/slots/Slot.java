@@ -176,10 +176,10 @@ final class Slot {
           running.job().context.progress(percent, message);
         }
       }
-      case SlotMessage.Blocked(long id) -> {
+      case SlotMessage.Cancelling(long id) -> {
         Running running = jobs.get(id);
         if (running != null) {
-          running.job().isBlocked = true;
+          running.job().mayBeBlocked = false;
         }
       }
       case SlotMessage.Result it -> answered(it.id(), frame);
@@ -251,12 +251,9 @@ final class Slot {
     return jobs.isEmpty();
   }
 
-  /** Takes no further call, and stops now if it has none. */
+  /** Takes no further call. */
   void retire() {
     isUsable = false;
-    if (isIdle()) {
-      stop();
-    }
   }
 
   /** Cancels one of the jobs that share the process. */

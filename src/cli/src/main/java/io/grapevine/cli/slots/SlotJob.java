@@ -26,8 +26,8 @@ final class SlotJob {
 
   final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
 
-  /** Whether another job occupied their shared process when this one was cancelled. */
-  volatile boolean isBlocked;
+  /** Whether the job was cancelled beside others, one of which may keep it from noticing that. */
+  volatile boolean mayBeBlocked;
 
   private final WorkerOutput output;
   private final URI folder;

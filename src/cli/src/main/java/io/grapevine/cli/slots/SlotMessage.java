@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
   @JsonSubTypes.Type(value = SlotMessage.NotLoaded.class, name = "not-loaded"),
   @JsonSubTypes.Type(value = SlotMessage.Log.class, name = "log"),
   @JsonSubTypes.Type(value = SlotMessage.Progress.class, name = "progress"),
-  @JsonSubTypes.Type(value = SlotMessage.Blocked.class, name = "blocked"),
+  @JsonSubTypes.Type(value = SlotMessage.Cancelling.class, name = "cancelling"),
   @JsonSubTypes.Type(value = SlotMessage.Result.class, name = "result"),
   @JsonSubTypes.Type(value = SlotMessage.Failure.class, name = "failure")
 })
@@ -69,8 +69,8 @@ sealed interface SlotMessage {
 
   record Progress(long id, int percent, String message) implements SlotMessage {}
 
-  /** A cancelled job cannot end, because another one occupies the event loop that they share. */
-  record Blocked(long id) implements SlotMessage {}
+  /** The cancellation has reached the job, so no other job keeps it from ending. */
+  record Cancelling(long id) implements SlotMessage {}
 
   record Result(long id, Value value) implements SlotMessage {}
 

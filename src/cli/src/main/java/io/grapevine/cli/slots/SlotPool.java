@@ -212,12 +212,25 @@ final class SlotPool {
     }
     boolean isWornOut = rules.maxJobs() > 0 && place.jobsOfSlot >= rules.maxJobs();
     if (!call.slot().isUsable() || isWornOut || isSpoiled(call.slot(), job, outcome)) {
-      call.slot().retire();
-      if (isShared() && !call.slot().isIdle()) {
+      if (!retire(call.slot()) && isShared()) {
         replace(place, call.slot()); // Its last job may take long.
       }
     }
     dispatch();
+  }
+
+  /**
+   * Stops the slot unless it has jobs left, since its exit may delete the files of their results.
+   *
+   * @return whether it was stopped
+   */
+  private boolean retire(Slot slot) {
+    slot.retire();
+    boolean isIdle = running.values().stream().noneMatch(it -> it.slot() == slot);
+    if (isIdle) {
+      slot.stop();
+    }
+    return isIdle;
   }
 
   private boolean isShared() {
@@ -246,6 +259,7 @@ final class SlotPool {
       job.end(new Outcome.NotStarted("the job was cancelled"));
     } else if (call.wanted().remove(job) && call.wanted().isEmpty() && !job.outcome.isDone()) {
       if (isShared()) {
+        job.mayBeBlocked = call.place().calls > 1;
         call.slot().cancel(job);
       } else {
         call.slot().interrupt(job, Duration.ofNanos(System.nanoTime() - call.startNanos()));
@@ -272,7 +286,7 @@ final class SlotPool {
   /** Gives all new jobs to these slots, one for each seat. Running jobs finish where they are. */
   synchronized void reload(Supplier<Slot> slots) {
     for (Place place : places) {
-      place.slot.retire();
+      retire(place.slot);
       seat(place, slots.get());
     }
     dispatch();
@@ -281,7 +295,7 @@ final class SlotPool {
   /** Retires all slots for good. */
   synchronized void close() {
     isClosed = true;
-    places.forEach(it -> it.slot.retire());
+    places.forEach(it -> retire(it.slot));
     dispatch();
   }
 

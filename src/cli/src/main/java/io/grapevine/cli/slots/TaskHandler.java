@@ -124,10 +124,10 @@ final class TaskHandler implements ReadinessReporter {
       context.workspace().keepUntil(job.outcome);
       String trace = pool.cancel(job) ? traceOf(job) : "";
       report(job, "was interrupted", began, "");
-      if (job.isBlocked && !job.outcome.isDone()) {
+      if (job.mayBeBlocked && !(job.outcome.getNow(null) instanceof Outcome.Answered)) {
         // Alone, it cannot be blocked again, so a timeout then counts.
         pool.suspect(job);
-        throw handedBack("Another job has blocked its process.");
+        throw handedBack("Its process did not answer, perhaps because of another job in it.");
       }
       if (trace.isEmpty()) {
         throw stopped;
