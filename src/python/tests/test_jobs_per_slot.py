@@ -205,7 +205,9 @@ def test_reload_lets_shared_jobs_finish_beside_new_ones(worker: Worker, gate: Ga
     process.await_end()
 
 
-@pytest.mark.parametrize("block", ["wait_at(%s)", "held = connect(%s); ctypes.PyDLL(None).pause()"])
+@pytest.mark.parametrize(
+    "block", ["wait_at(%s)", "held = connect(%s); __import__('re').match('(a*)*b', 'a' * 99)"]
+)
 def test_job_that_times_out_while_another_blocks_the_loop_is_handed_back(
     worker: Worker, gate: Gate, block: str
 ) -> None:
@@ -218,7 +220,7 @@ def test_job_that_times_out_while_another_blocks_the_loop_is_handed_back(
             await asyncio.Future()
         return list(running)
     """
-    beside, waiter = start(worker, body, attempt_timeout="3s"), gate.accept()
+    beside, waiter = start(worker, body, attempt_timeout="5s"), gate.accept()
     trigger.release()
     waiter.release()
     gate.accept().await_end()

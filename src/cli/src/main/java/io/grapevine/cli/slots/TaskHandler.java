@@ -122,13 +122,8 @@ final class TaskHandler implements ReadinessReporter {
     } catch (InterruptedException stopped) {
       // The task may go on using its folder for some seconds, and a shared call until its end.
       context.workspace().keepUntil(job.outcome);
-      String trace = pool.cancel(job) ? traceOf(job) : "";
       report(job, "was interrupted", began, "");
-      if (job.mayBeBlocked && !(job.outcome.getNow(null) instanceof Outcome.Answered)) {
-        // Alone, it cannot be blocked again, so a timeout then counts.
-        pool.suspect(job);
-        throw handedBack("Its process did not answer, perhaps because of another job in it.");
-      }
+      String trace = pool.cancel(job) ? traceOf(job) : "";
       if (trace.isEmpty()) {
         throw stopped;
       }
@@ -168,12 +163,22 @@ final class TaskHandler implements ReadinessReporter {
     return failure.withTrace(sent.trace());
   }
 
-  /** Returns where the job was interrupted. If it hangs, its process dumps its stacks instead. */
+  /**
+   * Returns where the job was interrupted. If it hangs, its process dumps its stacks instead.
+   *
+   * @throws WorkFailedException to hand the job back, if another one may have blocked it
+   */
   private String traceOf(SlotJob job) throws InterruptedException {
     Outcome outcome = await(job, TRACE_WAIT);
+    boolean isBlocked = job.mayBeBlocked && !(outcome instanceof Outcome.Answered);
     if (outcome == null) {
       pool.dumpStacks(job);
       outcome = await(job, DUMP_WAIT);
+    }
+    if (isBlocked) {
+      // Alone, it cannot be blocked again, so a timeout then counts.
+      pool.suspect(job);
+      throw handedBack("Its process did not answer, perhaps because of another job in it.");
     }
     return outcome instanceof Outcome.Answered(Frame(SlotMessage.Failure failure, _))
         ? failure.trace()
