@@ -256,13 +256,15 @@ def test_threads_of_earlier_jobs_hold_up_no_later_one(worker: Worker) -> None:
     assert later.result(PATIENCE) == 1
 
 
-def test_broken_connection_of_django_reaches_no_later_job(worker: Worker) -> None:
+@pytest.mark.parametrize("task", ["together", "alone"])
+def test_broken_connection_of_django_reaches_no_later_job(worker: Worker, task: str) -> None:
     body = """
         from asgiref.sync import sync_to_async
         def query():
             row = django.db.connection.cursor().execute("SELECT 1").fetchone()
             django.db.connection.connection.close()
+            django.db.connection.is_usable = lambda: False  # A server's driver finds this out by itself.
             return row
         return await sync_to_async(query)()
     """
-    assert [run(worker, body) for _ in range(2)] == [[1], [1]]
+    assert [worker.run(body, task, "async def") for _ in range(2)] == [[1], [1]]

@@ -7,7 +7,7 @@ import logging
 import os
 import sys
 import time
-from collections.abc import AsyncIterator, Iterator
+from collections.abc import Awaitable, Iterator
 from importlib.machinery import FrozenImporter, PathFinder
 from pathlib import Path
 from typing import Any
@@ -33,7 +33,7 @@ def load(program: Program) -> list[Task[..., Any, Any]]:
         importlib.import_module("django").setup()
     for name in names:
         importlib.import_module(_own_name(name, clashes))
-    if uses_django():
+    if _uses_django():
         hooks.insert(0, _django_connections)
     if not declared:
         raise ImportError(
@@ -86,27 +86,32 @@ def _name_of(file: Path) -> str:
     return name
 
 
-def uses_django() -> bool:
+def _uses_django() -> bool:
     return "django.db" in sys.modules and sys.modules["django.conf"].settings.configured
 
 
-@contextlib.asynccontextmanager
-async def own_django_connections() -> AsyncIterator[None]:
-    """Gives a job in a shared process a thread and connections of its own, as ASGI does for a request."""
-    sync = importlib.import_module("asgiref.sync")
-    async with sync.ThreadSensitiveContext():
-        try:
-            yield
-        finally:
-            await sync.sync_to_async(sys.modules["django.db"].connections.close_all)()
+async def with_live_connections[T](work: Awaitable[T]) -> T:
+    """Checks the connections of Django's async calls, which one thread holds for all jobs of a process."""
+    if _uses_django():
+        await importlib.import_module("asgiref.sync").sync_to_async(_close_dead_connections)()
+    return await work
 
 
 @contextlib.contextmanager
 def _django_connections() -> Iterator[None]:
     """Manages connections for a job as Django does for a request, and also closes dead connections."""
     db = sys.modules["django.db"]
-    db.reset_queries()
     db.close_old_connections()
+    _close_dead_connections()
+    try:
+        yield
+    finally:
+        db.close_old_connections()
+
+
+def _close_dead_connections() -> None:
+    db = sys.modules["django.db"]
+    db.reset_queries()
     for connection in db.connections.all():
         if connection.connection is not None and not connection.is_usable():
             connection.close()
@@ -114,10 +119,6 @@ def _django_connections() -> Iterator[None]:
         # open a pool even if no task needs it.
         if pool := getattr(connection, "_connection_pools", {}).get(connection.alias):
             getattr(pool, "check", lambda: None)()
-    try:
-        yield
-    finally:
-        db.close_old_connections()
 
 
 def _set_up_logging() -> None:

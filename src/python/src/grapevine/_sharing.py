@@ -7,11 +7,11 @@ import gc
 import io
 import sys
 import threading
-from collections.abc import Awaitable, Callable
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from grapevine._loading import own_django_connections, uses_django
+from grapevine._loading import with_live_connections
 from grapevine._messages import Call, Connection, Failure, Message
 from grapevine._running import failure_of, job, run
 from grapevine._tasks import declared
@@ -121,12 +121,8 @@ class SharedSlot:
 
 
 async def _perform(call: Call) -> Any:
-    async def finish(awaitable: Awaitable[Any]) -> Any:
-        async with own_django_connections() if uses_django() else contextlib.nullcontext():
-            return await awaitable
-
     try:
         add_suffixes(call)
-        return await run(declared[call.task]._signature(), call, finish)
+        return await run(declared[call.task]._signature(), call, with_live_connections)
     except BaseException as error:  # A CancelledError shows where the coroutine was suspended.
         return failure_of(error)
