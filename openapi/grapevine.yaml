@@ -493,7 +493,7 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
-  /api/v1/jobs/bulk/release:
+  /api/v1/jobs/bulk-release:
     post:
       operationId: releaseJobsById
       tags: [jobs]

@@ -78,7 +78,7 @@ def test_released_result_stays_while_there_is_room(either: Client) -> None:
 
 
 def released(requests: list[httpx.Request]) -> list[str]:
-    return [id for it in requests if it.url.path.endswith("/release") for id in json.loads(it.read())["ids"]]
+    return [id for it in requests if it.url.path.endswith("release") for id in json.loads(it.read())["ids"]]
 
 
 def test_map_releases_a_result_with_files_before_it_yields_the_next(

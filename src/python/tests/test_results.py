@@ -36,7 +36,7 @@ def finish(client: Client, jobs: list[Job[Any]]) -> None:
 def test_map_makes_no_request_for_a_single_job(client: Client, paths: list[str]) -> None:
     values = [None, *range(30)]
     assert list(client.map("mirror", values)) == values
-    assert set(paths) == {"jobs/bulk", "jobs/results", "jobs/bulk/release"}
+    assert set(paths) == {"jobs/bulk", "jobs/results", "jobs/bulk-release"}
 
 
 @pytest.mark.parametrize("step", [1, -1])
@@ -145,7 +145,7 @@ def test_map_releases_later_files_while_the_first_job_waits_for_disk_space(
         return await real(job, **request) | {"finishedAt": None, "waitCause": "DISK_FULL"}
 
     def free(request: httpx.Request) -> None:
-        if request.url.path.endswith("/release") and ids:
+        if request.url.path.endswith("release") and ids:
             assert ids[0] not in json.loads(request.read())["ids"]
             ids.clear()
             patch.undo()

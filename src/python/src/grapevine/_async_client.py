@@ -704,7 +704,7 @@ class _Pending:
     async def _release(self, jobs: list[AsyncJob[Any]]) -> None:
         with contextlib.suppress(GrapevineError):  # On failure, the protection ends by itself.
             for page in itertools.batched([] if self._are_shared else jobs, IDS_PER_CALL, strict=False):
-                await page[0]._client._send("POST", "jobs/bulk/release", id_list(page))
+                await page[0]._client._send("POST", "jobs/bulk-release", id_list(page))
 
 
 @contextlib.contextmanager

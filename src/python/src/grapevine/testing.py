@@ -64,7 +64,7 @@ class _InlinePeer:
             case ["jobs", "results"]:
                 items = [{"id": id, "job": self._states.get(id)} for id in json.loads(content)["ids"]]
                 return httpx.Response(200, json={"items": items, "more": False})
-            case ["jobs", "bulk", "release"]:
+            case ["jobs", "bulk-release"]:
                 return httpx.Response(200, json={"skipped": []})
             case ["queues", type, "jobs"]:
                 return httpx.Response(

@@ -165,7 +165,7 @@ class BulkTest {
     var _ = result(ids.getFirst());
 
     JsonNode shown = expect(200, post("bob", "jobs/results", idList(ids)));
-    JsonNode foreign = expect(200, post("bob", "jobs/bulk/release", idList(ids)));
+    JsonNode foreign = expect(200, post("bob", "jobs/bulk-release", idList(ids)));
 
     assertThat(shown.path("items")).hasSize(2).allMatch(it -> it.size() == 1);
     assertThat(foreign.findValuesAsString("detail"))
@@ -179,7 +179,7 @@ class BulkTest {
     List<String> ids = ids(expect(202, post("ada", "jobs/bulk", bulk(List.of(ECHO, LATER)))));
     var _ = result(ids.getFirst());
 
-    JsonNode answer = expect(200, post("ada", "jobs/bulk/release", idList(ids)));
+    JsonNode answer = expect(200, post("ada", "jobs/bulk-release", idList(ids)));
 
     assertThat(SCHEMAS.errors("ReleasedJobs", answer.toString())).isEmpty();
     assertThat(answer.findValuesAsString("id")).containsExactly(ids.getLast());

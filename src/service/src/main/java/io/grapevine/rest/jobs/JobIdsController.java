@@ -144,7 +144,7 @@ final class JobIdsController {
         items.stream().filter(it -> it.job() == null).map(Results.Item::id).toList());
   }
 
-  @PostMapping(path = "/bulk/release", consumes = MediaType.APPLICATION_JSON_VALUE)
+  @PostMapping(path = "/bulk-release", consumes = MediaType.APPLICATION_JSON_VALUE)
   @Requires(AccessLevel.SUBMIT)
   Released releaseAll(@RequestBody Ids body, Caller caller) {
     List<JobId> ids = body.distinct();
