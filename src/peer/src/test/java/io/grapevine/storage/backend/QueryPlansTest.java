@@ -417,6 +417,7 @@ class QueryPlansTest {
     ReflectionTestUtils.setField(database, "reads", JdbcClient.create(recorded));
   }
 
+  /** Leaves out pragmas, which read no table. The disk's gauge runs them by the wall clock. */
   private Connection recording(Connection connection) {
     return (Connection)
         Proxy.newProxyInstance(
@@ -425,7 +426,8 @@ class QueryPlansTest {
             (_, method, arguments) -> {
               if (method.getName().equals("prepareStatement")
                   && arguments[0] instanceof String sql
-                  && !sql.startsWith("PRAGMA")) {
+                  && !sql.startsWith("PRAGMA")
+                  && !sql.contains("FROM pragma_")) {
                 statements.add(sql);
               }
               try {
