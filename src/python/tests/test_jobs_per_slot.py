@@ -263,8 +263,40 @@ def test_broken_connection_of_django_reaches_no_later_job(worker: Worker, task: 
         def query():
             row = django.db.connection.cursor().execute("SELECT 1").fetchone()
             django.db.connection.connection.close()
-            django.db.connection.is_usable = lambda: False  # A server's driver finds this out by itself.
             return row
         return await sync_to_async(query)()
     """
     assert [worker.run(body, task, "async def") for _ in range(2)] == [[1], [1]]
+
+
+DJANGO = """
+    from asgiref.sync import sync_to_async
+    from django.db import transaction
+"""
+
+
+@pytest.mark.parametrize("task", ["together", "alone"])
+def test_open_transaction_of_django_reaches_no_later_job(worker: Worker, task: str) -> None:
+    worker.run(DJANGO + "    await sync_to_async(transaction.set_autocommit)(False)", task, "async def")
+    assert worker.run(
+        DJANGO + "    return await sync_to_async(transaction.get_autocommit)()", task, "async def"
+    )
+
+
+def test_transaction_of_django_includes_no_neighbour(worker: Worker, gate: Gate) -> None:
+    job = start(
+        worker,
+        DJANGO + f"    await sync_to_async(transaction.atomic().__enter__)(); await pause_at({gate.port})",
+    )
+    waiter = gate.accept()
+    assert run(worker, DJANGO + "    return await sync_to_async(transaction.get_autocommit)()")
+    waiter.release()
+    job.result(PATIENCE)
+
+
+def test_slow_query_of_django_holds_up_no_neighbour(worker: Worker, gate: Gate) -> None:
+    job = start(worker, DJANGO + f"    await sync_to_async(asyncio.run)(pause_at({gate.port}))")
+    waiter = gate.accept()
+    assert run(worker, DJANGO + "    return await sync_to_async(lambda: 1)()") == 1
+    waiter.release()
+    job.result(PATIENCE)

@@ -1,5 +1,6 @@
 """Imports an application's modules in a slot process, and sets up Django and logging for them."""
 
+import asyncio
 import builtins
 import contextlib
 import importlib
@@ -90,28 +91,27 @@ def _uses_django() -> bool:
     return "django.db" in sys.modules and sys.modules["django.conf"].settings.configured
 
 
-async def with_live_connections[T](work: Awaitable[T]) -> T:
-    """Checks the connections of Django's async calls, which one thread holds for all jobs of a process."""
-    if _uses_django():
-        await importlib.import_module("asgiref.sync").sync_to_async(_close_dead_connections)()
-    return await work
+async def with_own_connections[T](work: Awaitable[T]) -> T:
+    """Gives a job a thread and connections of its own, as Django does for a request under ASGI.
+
+    On a shared connection, its transaction would swallow the writes of others, and its query block theirs.
+    """
+    if not _uses_django():
+        return await work
+    sync = importlib.import_module("asgiref.sync")
+    async with sync.ThreadSensitiveContext():
+        try:
+            return await work
+        finally:  # This waits for a running query, so the worker replaces a slot in which one is stuck.
+            await asyncio.shield(sync.sync_to_async(sys.modules["django.db"].connections.close_all)())
 
 
 @contextlib.contextmanager
 def _django_connections() -> Iterator[None]:
     """Manages connections for a job as Django does for a request, and also closes dead connections."""
     db = sys.modules["django.db"]
-    db.close_old_connections()
-    _close_dead_connections()
-    try:
-        yield
-    finally:
-        db.close_old_connections()
-
-
-def _close_dead_connections() -> None:
-    db = sys.modules["django.db"]
     db.reset_queries()
+    db.close_old_connections()
     for connection in db.connections.all():
         if connection.connection is not None and not connection.is_usable():
             connection.close()
@@ -119,6 +119,10 @@ def _close_dead_connections() -> None:
         # open a pool even if no task needs it.
         if pool := getattr(connection, "_connection_pools", {}).get(connection.alias):
             getattr(pool, "check", lambda: None)()
+    try:
+        yield
+    finally:
+        db.close_old_connections()
 
 
 def _set_up_logging() -> None:

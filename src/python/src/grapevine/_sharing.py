@@ -11,7 +11,7 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from grapevine._loading import with_live_connections
+from grapevine._loading import with_own_connections
 from grapevine._messages import Call, Connection, Failure, Message
 from grapevine._running import failure_of, job, run
 from grapevine._tasks import declared
@@ -123,6 +123,6 @@ class SharedSlot:
 async def _perform(call: Call) -> Any:
     try:
         add_suffixes(call)
-        return await run(declared[call.task]._signature(), call, with_live_connections)
+        return await run(declared[call.task]._signature(), call, with_own_connections)
     except BaseException as error:  # A CancelledError shows where the coroutine was suspended.
         return failure_of(error)

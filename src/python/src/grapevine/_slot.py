@@ -24,7 +24,7 @@ from typing import Any
 from grapevine._batches import hidden, run_batch
 from grapevine._exiting import finish_files, prepare_exit
 from grapevine._forms import Body
-from grapevine._loading import load, with_live_connections
+from grapevine._loading import load, with_own_connections
 from grapevine._messages import Call, Connection, Failure, Message, Program
 from grapevine._options import as_members
 from grapevine._running import SLOT_PID, failure_of, hooks, job, run, trace_of
@@ -98,7 +98,7 @@ class Slot:
                 end_fork(sys.exc_info()[1])
 
     async def finish(self, awaitable: Awaitable[Any]) -> Any:
-        future = asyncio.ensure_future(with_live_connections(awaitable), loop=self.loop)
+        future = asyncio.ensure_future(with_own_connections(awaitable), loop=self.loop)
         try:
             return self.loop.run_until_complete(future)
         except SystemExit:
