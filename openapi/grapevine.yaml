@@ -3399,7 +3399,7 @@ components:
           items: {$ref: "#/components/schemas/Job"}
         missing:
           type: array
-          description: The ids of jobs that the store does not have, or that have finished and belong to another client.
+          description: The ids of jobs that the store does not have, or that belong to another client.
           items: {type: string, format: uuid}
       required: [items, missing]
       example: {items: [], missing: ["01a2cf58-425f-72bb-a40b-1e45c6634f66"]}

@@ -99,7 +99,7 @@ class BulkTest {
     assertThat(ids(foreign)).isEmpty();
     assertThat(foreign.path("missing"))
         .map(JsonNode::asString)
-        .containsExactly(ids.getFirst(), unknown);
+        .containsExactly(ids.getFirst(), ids.getLast(), unknown);
     expect(400, post("ada", "jobs/finished", "{'ids':['seven']}"));
     expect(400, post("ada", "jobs/finished", "{'ids':[null]}"));
     assertThat(ids(expect(200, post("ada", "jobs/finished", "{'ids':[]}")))).isEmpty();
