@@ -221,6 +221,18 @@ public enum Dialect {
         : "(SELECT unnest(CAST(" + parameter + " AS BYTEA[])) AS job) AS given";
   }
 
+  /**
+   * Returns a table expression named {@code jobs} with the jobs of a list parameter. Each is looked
+   * up separately: without {@code OFFSET 0}, PostgreSQL may plan a join that scans all jobs.
+   */
+  String jobsOf(String parameter) {
+    return idTable(parameter)
+        + (this == SQLITE
+            ? " CROSS JOIN ${schema}.jobs ON jobs.id = given.job"
+            : " CROSS JOIN LATERAL"
+                + " (SELECT * FROM ${schema}.jobs WHERE id = given.job OFFSET 0) AS jobs");
+  }
+
   /** Encodes keys as the list parameter of {@link #anyOf} or {@link #idTable}. */
   String listOf(List<byte[]> keys) {
     StringJoiner list =

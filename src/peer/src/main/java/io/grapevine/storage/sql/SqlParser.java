@@ -18,9 +18,9 @@ import java.util.regex.Pattern;
  *
  * <p>Any other <code>${name}</code> is one of the {@linkplain Dialect#placeholders dialect's
  * placeholders}. With an argument, as in <code>${anyOf :ids}</code>, it is expanded by {@link
- * Dialect#anyOf}, {@link Dialect#idTable}, {@link Dialect#rows}, {@link Dialect#in} or {@link
- * Dialect#equalTo}. A query that begins with <code>${forEach ...}</code> is passed to {@link
- * Dialect#forEach}.
+ * Dialect#anyOf}, {@link Dialect#idTable}, {@link Dialect#jobsOf}, {@link Dialect#rows}, {@link
+ * Dialect#in} or {@link Dialect#equalTo}. A query that begins with <code>${forEach ...}</code> is
+ * passed to {@link Dialect#forEach}.
  */
 final class SqlParser {
   private static final Pattern INNERMOST = Pattern.compile("\\$\\{(\\w+)\\s*([^{}]*)}");
@@ -76,6 +76,7 @@ final class SqlParser {
       case "schema" -> '"' + schema + '"';
       case "anyOf" -> dialect.anyOf(argument);
       case "idTable" -> dialect.idTable(argument);
+      case "jobsOf" -> dialect.jobsOf(argument);
       case "rows" -> dialect.rows(argument);
       case "in" -> dialect.in(argument);
       case "equals" -> dialect.equalTo(argument);

@@ -238,11 +238,11 @@ SELECT id, client, parent, coalesce(outcome, status) AS status, coalesce(octet_l
   octet_length(history) + coalesce((SELECT octet_length(submission) FROM ${schema}.submissions WHERE submissions.job = jobs.id), 0) AS history_bytes,
   CASE WHEN outcome = 'SUCCEEDED' AND result_whole_size IS NULL AND (result_type = 'application/json' OR result_type LIKE 'application/json;%')
     AND (SELECT 1 FROM ${schema}.fan_outs WHERE fan_outs.job = jobs.id) IS NULL THEN 1 ELSE 0 END AS is_plain
-FROM ${idTable :ids} CROSS JOIN ${schema}.jobs WHERE id ${equals given.job}
+FROM ${jobsOf :ids}
 
 -- name: job_results
 SELECT id, result_type, result_digest, result, result_whole_size
-FROM ${idTable :ids} CROSS JOIN ${schema}.jobs WHERE id ${equals given.job} AND result_type IS NOT NULL
+FROM ${jobsOf :ids} WHERE result_type IS NOT NULL
 
 -- name: load_jobs
 -- Loads everything that a requester needs to run the given jobs.
