@@ -128,9 +128,10 @@ class Slot:
             lengths = self._incoming.read(LENGTHS.size)
             assert lengths, self._output.read()
             text, body = map(self._incoming.read, LENGTHS.unpack(lengths))
-            if (head := json.loads(text))["is"] != "progress":
+            if (head := json.loads(text))["is"] == "progress":
+                progress.append((head["percent"], head["message"]))
+            elif head["is"] not in ("lingering", "log"):
                 break
-            progress.append((head["percent"], head["message"]))
         log, marker, _ = self._output.read().decode(errors="replace").partition(MARKER)
         assert marker, log
         return Answer(head, body, log, progress)

@@ -18,6 +18,7 @@ from grapevine._tasks import declared
 from grapevine._values import add_suffixes, read_job
 
 MAX_LOG_PIECE = 1 << 20
+NO_JOB = 0
 # Threads start on demand. The usual few would be taken by a few jobs, or by threads that outlive their jobs.
 MAX_THREADS = 10_000
 
@@ -41,18 +42,21 @@ class _JobOutput(io.FileIO):
         self._connection = connection
 
     def write(self, data: Any) -> int:
-        if not (job._is_shared and (call := job._call)) or threading.get_ident() in _collecting:
+        if threading.get_ident() in _collecting and job._call:
+            id = NO_JOB  # The descriptor may lead to the running job's log.
+        elif job._is_shared and (call := job._call):
+            id = call.id
+        else:
             return super().write(data)
         text = bytes(data).decode(errors="replace")
         for start in range(0, len(text), MAX_LOG_PIECE):
-            self._connection.send(
-                ({"is": "log", "id": call.id, "text": text[start : start + MAX_LOG_PIECE]}, b"")
-            )
+            self._connection.send(({"is": "log", "id": id, "text": text[start : start + MAX_LOG_PIECE]}, b""))
         return memoryview(data).nbytes
 
 
 def route_output(connection: Connection) -> None:
     """Replaces stdout and stderr. It must precede the import, at which log handlers remember them."""
+    gc.callbacks.append(_note_collection)
     sys.stdout, sys.stderr = (
         io.TextIOWrapper(_JobOutput(it, connection), "utf-8", "backslashreplace", write_through=True)
         for it in (1, 2)
@@ -70,7 +74,6 @@ class SharedSlot:
     def serve(self, first: Call) -> None:
         """Runs jobs until the worker stops this slot."""
         job._is_shared = True
-        gc.callbacks.append(_note_collection)
         self._loop.set_exception_handler(self._loop.get_exception_handler() or _report_to_no_job)
         self._loop.set_default_executor(ThreadPoolExecutor(MAX_THREADS))
         self._start(first)

@@ -34,6 +34,7 @@ from grapevine._transport import complete
 from grapevine._values import add_suffixes, read_job, write_outcome
 
 PROGRESS_SECONDS = 0.25
+LINGERING: Message = {"is": "lingering"}, b""
 
 
 class Slot:
@@ -64,7 +65,17 @@ class Slot:
             # The task may have changed into its job's folder, which is about to be deleted.
             with contextlib.suppress(OSError):
                 os.chdir(project)
-            self.answer(*(it for each in zip(calls, outcomes, strict=True) for it in self.ending(*each)))
+            endings = [it for each in zip(calls, outcomes, strict=True) for it in self.ending(*each)]
+            self.answer(*([LINGERING] if self.has_leftover_work() else []), *endings)
+
+    def has_leftover_work(self) -> bool:
+        """Whether other code could run during the next call. The second thread reports progress."""
+        handles = [*self.loop._ready, *self.loop._scheduled]  # type: ignore[attr-defined]
+        return bool(
+            threading.active_count() > 2
+            or asyncio.all_tasks(self.loop)
+            or any(not it.cancelled() for it in handles)
+        )
 
     def receive_call(self) -> list[Call]:
         calls = []

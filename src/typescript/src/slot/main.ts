@@ -39,6 +39,8 @@ let settings: Load;
 let workingDirectory: string;
 let state: 'loading' | 'serving' | 'stopping' | 'exiting' = 'loading';
 let jobsStarted = 0;
+/** The number of the slot's own handles, which keep Node.js from exiting. */
+let ownResources: number;
 const arriving: SlotAttempt[] = [];
 
 // The worker interrupts the whole process group, for the sake of a task's programs. Calls learn of it through the socket.
@@ -49,6 +51,7 @@ process.on('uncaughtException', error => unhandled('Uncaught exception', error))
 function received(head: Incoming, body: Buffer): void {
   if (head.is === 'load') {
     settings = head;
+    ownResources = process.getActiveResourcesInfo().length;
     load(head, body).then(ready, failToLoad);
   } else if (head.is === 'job') {
     arriving.push(readJob(head, body));
@@ -97,6 +100,7 @@ function start(task: Definition, attempts: SlotAttempt[]): void {
 function answer(call: Call, outcomes: (Value | Failure)[]): void {
   if (!running.delete(call)) return;
   call.progress.flush();
+  if (running.size === 0 && process.getActiveResourcesInfo().filter(it => it !== 'Immediate').length > ownResources) connection.send([{ is: 'lingering' }]);
   connection.send(...call.attempts.map((it, index) => writeOutcome(it, outcomes[index], settings.maxBody)));
   if (state === 'stopping') stop();
   // The task may have changed into its job's folder, which is about to be deleted.

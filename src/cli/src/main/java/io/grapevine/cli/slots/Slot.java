@@ -22,8 +22,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
@@ -60,6 +62,12 @@ final class Slot {
 
   /** Whether the current call has yet to write its marker to the output. */
   private volatile boolean owesMarker;
+
+  private volatile boolean hasLeftoverWork;
+  private volatile long loadedAtNanos;
+
+  /** The submitters whose jobs may have left work behind. */
+  private final Set<String> submitters = new HashSet<>();
 
   private boolean hasExited;
 
@@ -159,6 +167,7 @@ final class Slot {
     switch (frame.head()) {
       case SlotMessage.Ready _ -> {
         output.awaitMarker();
+        loadedAtNanos = System.nanoTime();
         loaded.complete(frame);
       }
       case SlotMessage.NotLoaded(String error, boolean lacksLibrary) -> {
@@ -186,6 +195,7 @@ final class Slot {
         }
       }
       case SlotMessage.Spoiled _ -> spoiled.complete(true);
+      case SlotMessage.Lingering _ -> hasLeftoverWork = true;
       case SlotMessage.Result it -> answered(it.id(), frame);
       case SlotMessage.Failure it -> answered(it.id(), frame);
       case SlotMessage.Load _, SlotMessage.Job _, SlotMessage.Cancel _ ->
@@ -225,6 +235,8 @@ final class Slot {
       return false;
     }
     SlotJob first = together.getFirst();
+    hasLeftoverWork = false;
+    together.forEach(it -> submitters.add(it.submitter()));
     owesMarker = program.logsToPipe() && first.task.jobsPerSlot() == 1;
     if (owesMarker && together.size() == 1) {
       output.divertTo(first::log);
@@ -234,6 +246,26 @@ final class Slot {
         .join()
         .send(together.stream().map(it -> it.message(it != together.getLast())).toList());
     return true;
+  }
+
+  /**
+   * Whether this idle process still does work that another submitter's job may have left behind.
+   * What that work prints could not be told from the output of this job.
+   */
+  synchronized boolean worksForOthersThan(SlotJob job) {
+    if (Set.of(job.submitter()).containsAll(submitters)) {
+      return false;
+    }
+    try {
+      Duration age = Duration.ofNanos(System.nanoTime() - loadedAtNanos);
+      if (hasLeftoverWork || session.hasProcessYoungerThan(age)) {
+        return true;
+      }
+    } catch (IOException _) {
+      return true;
+    }
+    submitters.clear();
+    return false;
   }
 
   /** Returns a task as this process has it, which may be newer than the peer's description. */

@@ -2,6 +2,7 @@ package io.grapevine.cli.slots;
 
 import io.grapevine.cli.slots.SlotConnection.Frame;
 import io.grapevine.cli.slots.SlotMessage.Value;
+import io.grapevine.job.Client;
 import io.grapevine.job.JobId;
 import io.grapevine.job.TraceParent;
 import io.grapevine.work.WorkContext;
@@ -64,6 +65,10 @@ final class SlotJob {
 
   JobId jobId() {
     return context.attempt().job();
+  }
+
+  String submitter() {
+    return context.submitter().map(Client::name).orElse("");
   }
 
   /**

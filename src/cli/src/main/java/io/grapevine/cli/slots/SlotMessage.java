@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
   @JsonSubTypes.Type(value = SlotMessage.Progress.class, name = "progress"),
   @JsonSubTypes.Type(value = SlotMessage.Cancelling.class, name = "cancelling"),
   @JsonSubTypes.Type(value = SlotMessage.Spoiled.class, name = "spoiled"),
+  @JsonSubTypes.Type(value = SlotMessage.Lingering.class, name = "lingering"),
   @JsonSubTypes.Type(value = SlotMessage.Result.class, name = "result"),
   @JsonSubTypes.Type(value = SlotMessage.Failure.class, name = "failure")
 })
@@ -75,6 +76,11 @@ sealed interface SlotMessage {
 
   /** The process may be damaged, so it should get no further job. */
   record Spoiled() implements SlotMessage {}
+
+  /**
+   * The call that is about to be answered leaves work behind, which may run during the next one.
+   */
+  record Lingering() implements SlotMessage {}
 
   record Result(long id, Value value) implements SlotMessage {}
 

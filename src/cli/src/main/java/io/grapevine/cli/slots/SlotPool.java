@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -26,9 +27,10 @@ import java.util.function.Supplier;
  *
  * <p>The pool takes only as many jobs as its usable slots are meant for, and returns the others to
  * their requesters. So a job waits here only for calls that are already running, each of which has
- * a timeout. Usually it does not wait at all. It does if its task takes lists, and the next free
- * slot then gets all jobs that are there. It also does if it was in a shared process that crashed
- * or hung: it may have been the cause, so it waits until it can run alone.
+ * a timeout, or for a slot that is replaced for its sake. Usually it does not wait at all. It does
+ * if its task takes lists, and the next free slot then gets all jobs that are there. It also does
+ * if it was in a shared process that crashed or hung: it may have been the cause, so it waits until
+ * it can run alone.
  */
 final class SlotPool {
   private static final Backoff FIRST_BACKOFF =
@@ -73,6 +75,9 @@ final class SlotPool {
     int jobsOfSlot;
     boolean isExclusive;
     boolean isBeingReplaced;
+
+    /** Whether the first waiting job has asked for the next slot. It would starve if it left. */
+    boolean isAwaited;
 
     Place(Seat seat, Slot slot) {
       this.seat = seat;
@@ -130,7 +135,7 @@ final class SlotPool {
     if (!waiting.isEmpty()) {
       int spare =
           places.stream()
-              .filter(it -> it.slot.isUsable())
+              .filter(it -> it.slot.isUsable() || it.isAwaited)
               .mapToInt(it -> rules.jobs() - it.jobs)
               .sum();
       while (waiting.size() > Math.max(0, spare)) {
@@ -142,15 +147,6 @@ final class SlotPool {
   /** Returns false if the job has to wait. Those behind it then wait too, or it might starve. */
   private boolean startCall(SlotJob first) {
     boolean isAlone = suspects.contains(first.jobId());
-    Place place = null;
-    for (Place it : places) {
-      boolean isFree =
-          it.slot.isUsable() && !it.isExclusive && it.calls < (isAlone ? 1 : rules.calls());
-      place = isFree && (place == null || it.calls < place.calls) ? it : place;
-    }
-    if (place == null) {
-      return false;
-    }
     List<SlotJob> jobs =
         first.mayShareCall()
             ? waiting.stream()
@@ -158,6 +154,30 @@ final class SlotPool {
                 .limit(first.task.maxBatchSize())
                 .toList()
             : List.of(first);
+    List<Place> free =
+        places.stream()
+            .filter(it -> it.slot.isUsable() && !it.isExclusive)
+            .filter(it -> it.calls < (isAlone ? 1 : rules.calls()))
+            .sorted(Comparator.comparingInt(it -> it.calls))
+            .toList();
+    // The output of a shared call goes to no job.
+    boolean takesAny = isShared() || jobs.size() > 1 || first.task.keepSlot();
+    Place place =
+        free.stream()
+            .filter(it -> takesAny || !it.slot.worksForOthersThan(first))
+            .findFirst()
+            .orElse(null);
+    if (place == null) {
+      if (!free.isEmpty() && places.stream().noneMatch(it -> it.isAwaited)) {
+        output.report(
+            first
+                + " gets a new slot, because another submitter's job has left work behind. A task"
+                + " that keeps its slot avoids that.");
+        free.getFirst().isAwaited = true;
+        retire(free.getFirst().slot);
+      }
+      return false;
+    }
     if (place.slot.call(jobs, this::ended)) {
       Call call =
           new Call(
@@ -305,6 +325,11 @@ final class SlotPool {
   synchronized void close() {
     isClosed = true;
     places.forEach(it -> retire(it.slot));
+    places.forEach(this::stopAwaiting);
+  }
+
+  private synchronized void stopAwaiting(Place place) {
+    place.isAwaited = false;
     dispatch();
   }
 
@@ -312,6 +337,7 @@ final class SlotPool {
     place.slot = slot;
     place.jobsOfSlot = 0;
     place.isBeingReplaced = false;
+    place.isAwaited = false;
     obstacle = rules.importing();
     var _ = slot.ended.thenRun(() -> replace(place, slot));
     var _ = slot.spoiled.thenRun(() -> renew(place, slot));
@@ -335,6 +361,7 @@ final class SlotPool {
         succeed(place, old, starter.start(place.seat));
       } catch (IOException failed) {
         obstacle = String.valueOf(failed.getMessage()).replaceFirst("\\.$", "");
+        stopAwaiting(place);
         if (!pause(place, old, failed, next.delay())) {
           return;
         }
