@@ -35,6 +35,8 @@
 
     <!-- HTTP work types, callbacks, and discovery by multicast DNS -->
     <dependency><groupId>org.apache.httpcomponents.client5</groupId><artifactId>httpclient5</artifactId></dependency>
+    <!-- Only for international host names. ICU4J would add 15 MB, and this adds 3. -->
+    <dependency><groupId>com.squareup.okhttp3</groupId><artifactId>okhttp-jvm</artifactId><version>5.5.1</version></dependency>
     <dependency><groupId>com.standardwebhooks</groupId><artifactId>standardwebhooks</artifactId><version>${standardwebhooks.version}</version></dependency>
     <dependency><groupId>org.jmdns</groupId><artifactId>jmdns</artifactId><version>${jmdns.version}</version></dependency>
 
