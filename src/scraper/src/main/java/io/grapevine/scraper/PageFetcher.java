@@ -60,7 +60,13 @@ final class PageFetcher implements AutoCloseable {
             resolver,
             "To allow it, set grapevine.web-scrape.allowed-networks on the worker.");
 
-    this.client = new BoundedHttpClient(tls, CONNECT_TIMEOUT, WebScrapeHandler.CONCURRENCY);
+    this.client =
+        new BoundedHttpClient(
+            tls,
+            CONNECT_TIMEOUT,
+            WebScrapeHandler.CONCURRENCY,
+            new LenientParser(),
+            LenientParser.LENGTH);
     this.politeness = new PolitenessPolicy(config.politeness(), this::robots);
     String contact = config.politeness().contact();
     this.userAgent =

@@ -15,6 +15,7 @@ import io.grapevine.starter.settings.IdentityProperties;
 import io.grapevine.starter.settings.NetworkProperties;
 import io.grapevine.starter.settings.PeerProperties;
 import io.grapevine.starter.settings.Role;
+import io.grapevine.work.http.BoundedHttpClient;
 import io.grapevine.work.http.HttpUrl;
 import java.net.URI;
 import java.nio.file.Path;
@@ -49,6 +50,7 @@ public class DoctorConfiguration {
       NetworkProperties network,
       PeerProperties own,
       HttpProperties http,
+      BoundedHttpClient client,
       Optional<DashboardMode> dashboard) {
     Path data = identity.keyFile().toAbsolutePath().resolveSibling("");
     PeerCoordination service = peer.coordination();
@@ -72,7 +74,7 @@ public class DoctorConfiguration {
                     InstantSource.system(),
                     dashboard.isEmpty())
                 : new BootstrapCheck(peer.host(), network.bootstrap()),
-            new EndpointCheck(servers),
+            new EndpointCheck(client, servers),
             new QuarantineCheck(service, service.names()),
             () ->
                 peer.store().files().outage().stream()

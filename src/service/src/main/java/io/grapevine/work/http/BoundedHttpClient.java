@@ -27,11 +27,15 @@ import org.apache.hc.client5.http.io.HttpClientConnectionManager;
 import org.apache.hc.client5.http.protocol.HttpClientContext;
 import org.apache.hc.client5.http.ssl.DefaultClientTlsStrategy;
 import org.apache.hc.core5.http.ClassicHttpResponse;
+import org.apache.hc.core5.http.ContentLengthStrategy;
 import org.apache.hc.core5.http.HttpException;
 import org.apache.hc.core5.http.HttpHost;
 import org.apache.hc.core5.http.config.Http1Config;
+import org.apache.hc.core5.http.impl.DefaultContentLengthStrategy;
 import org.apache.hc.core5.http.io.HttpClientResponseHandler;
 import org.apache.hc.core5.http.io.SocketConfig;
+import org.apache.hc.core5.http.message.LazyLineParser;
+import org.apache.hc.core5.http.message.LineParser;
 import org.apache.hc.core5.io.Closer;
 import org.apache.hc.core5.util.Timeout;
 
@@ -54,9 +58,25 @@ public final class BoundedHttpClient implements AutoCloseable {
    * @param maxConnections the maximum number of concurrent exchanges; additional exchanges wait
    */
   public BoundedHttpClient(SSLContext tls, Duration connectTimeout, int maxConnections) {
+    this(
+        tls,
+        connectTimeout,
+        maxConnections,
+        LazyLineParser.INSTANCE,
+        DefaultContentLengthStrategy.INSTANCE);
+  }
+
+  /** Creates a client that reads the head of a response, and its length, by other rules. */
+  public BoundedHttpClient(
+      SSLContext tls,
+      Duration connectTimeout,
+      int maxConnections,
+      LineParser lines,
+      ContentLengthStrategy length) {
     client =
         HttpClientBuilder.create()
-            .setConnectionManager(connections(tls, Timeout.of(connectTimeout), maxConnections))
+            .setConnectionManager(
+                connections(tls, Timeout.of(connectTimeout), maxConnections, lines, length))
             .setConnectionReuseStrategy((request, response, context) -> false)
             .disableRedirectHandling()
             .disableAutomaticRetries()
@@ -68,7 +88,11 @@ public final class BoundedHttpClient implements AutoCloseable {
   }
 
   private static HttpClientConnectionManager connections(
-      SSLContext tls, Timeout connectTimeout, int maxConnections) {
+      SSLContext tls,
+      Timeout connectTimeout,
+      int maxConnections,
+      LineParser lines,
+      ContentLengthStrategy length) {
     Http1Config limits =
         Http1Config.custom()
             .setMaxLineLength(MAX_HEADER_LINE_LENGTH)
@@ -90,8 +114,8 @@ public final class BoundedHttpClient implements AutoCloseable {
         .setDefaultTlsConfig(TlsConfig.custom().setHandshakeTimeout(connectTimeout).build())
         .setConnectionFactory(
             ManagedHttpClientConnectionFactory.builder()
-                .responseParserFactory(_ -> new ResponseHeadParser(limits))
-                .incomingContentLengthStrategy(LenientParser.LENGTH)
+                .responseParserFactory(_ -> new ResponseHeadParser(limits, lines))
+                .incomingContentLengthStrategy(length)
                 .http1Config(limits)
                 .build())
         .build();

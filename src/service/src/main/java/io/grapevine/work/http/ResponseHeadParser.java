@@ -9,14 +9,15 @@ import org.apache.hc.core5.http.HttpException;
 import org.apache.hc.core5.http.config.Http1Config;
 import org.apache.hc.core5.http.impl.io.DefaultHttpResponseParser;
 import org.apache.hc.core5.http.io.SessionInputBuffer;
+import org.apache.hc.core5.http.message.LineParser;
 
 /**
  * Fails if the connection closes within the head of a response. The library takes that for the end
  * of the headers, so the response would look like a success with an empty body.
  */
 final class ResponseHeadParser extends DefaultHttpResponseParser {
-  ResponseHeadParser(Http1Config config) {
-    super(config, new LenientParser(), null);
+  ResponseHeadParser(Http1Config config, LineParser lines) {
+    super(config, lines, null);
   }
 
   @Override

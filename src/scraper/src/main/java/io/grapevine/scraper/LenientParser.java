@@ -1,4 +1,4 @@
-package io.grapevine.work.http;
+package io.grapevine.scraper;
 
 import java.util.Arrays;
 import java.util.Locale;
