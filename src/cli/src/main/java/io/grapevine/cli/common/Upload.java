@@ -3,6 +3,7 @@ package io.grapevine.cli.common;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.cli.common.Request.Part;
+import io.grapevine.files.MediaTypes;
 import io.grapevine.job.Content;
 import io.grapevine.job.FileEntry;
 import io.grapevine.job.data.Digest;
@@ -10,7 +11,6 @@ import io.grapevine.job.data.JsonText;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.net.URLConnection;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,7 +20,6 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.regex.Pattern;
@@ -83,7 +82,7 @@ public record Upload(
     Optional<Path> file = fileIn(first, terminal);
     // A JSON file is sent as a plain JSON payload, not as a named file.
     return file.isPresent()
-        ? file(file.get(), !mediaType(file.get().toFile().getName()).equals(Content.JSON))
+        ? file(file.get(), !MediaTypes.of(file.get().toFile().getName()).equals(Content.JSON))
         : Request.json(
             "POST", first.startsWith("@@") ? JsonText.quoted(first.substring(1)) : first);
   }
@@ -94,7 +93,7 @@ public record Upload(
    */
   public Request file(Path file, boolean withName) throws IOException {
     String name = file.toFile().getName();
-    Request request = Request.post(mediaType(name), List.of(content(file)));
+    Request request = Request.post(MediaTypes.of(name), List.of(content(file)));
     String encoded = HexFormat.of().withPrefix("%").formatHex(name.getBytes(UTF_8));
     return withName
         ? request.with("Content-Disposition", "attachment; filename*=UTF-8''" + encoded)
@@ -116,7 +115,7 @@ public record Upload(
       if (file != null) {
         String name = FileEntry.baseName(file.toString());
         Optional<Digest> known = digestIfKnown(file);
-        head += "; filename=\"%s\"\r\nContent-Type: %s".formatted(name, mediaType(name));
+        head += "; filename=\"%s\"\r\nContent-Type: %s".formatted(name, MediaTypes.of(name));
         head += known.map(digest -> "\r\nGrapevine-Digest: " + digest).orElse("");
         value = known.isPresent() ? Part.of("") : content(file);
       }
@@ -185,9 +184,5 @@ public record Upload(
         left -= count;
       }
     }
-  }
-
-  public static String mediaType(String name) {
-    return Objects.requireNonNullElse(URLConnection.guessContentTypeFromName(name), Content.BINARY);
   }
 }

@@ -1,7 +1,7 @@
 package io.grapevine.cli.slots;
 
-import io.grapevine.cli.common.Upload;
 import io.grapevine.cli.slots.SlotMessage.Value;
+import io.grapevine.files.MediaTypes;
 import io.grapevine.files.Workspace;
 import io.grapevine.job.Content;
 import io.grapevine.job.FileEntry;
@@ -51,7 +51,7 @@ final class SlotValues {
   }
 
   private static String mediaTypeOf(SlotMessage.File file) {
-    return file.mediaType().isEmpty() ? Upload.mediaType(file.name()) : file.mediaType();
+    return file.mediaType().isEmpty() ? MediaTypes.of(file.name()) : file.mediaType();
   }
 
   /** Reads the files that a result refers to. */

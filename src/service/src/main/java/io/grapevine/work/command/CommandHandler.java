@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.tree.FilePlaces;
 import io.grapevine.files.DiskFullException;
+import io.grapevine.files.MediaTypes;
 import io.grapevine.files.Workspace;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
@@ -49,8 +50,6 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.http.MediaType;
-import org.springframework.http.MediaTypeFactory;
 
 /**
  * Runs a program for each job. The payload is its stdin, or the file {@code {input}}. The result is
@@ -378,10 +377,7 @@ public final class CommandHandler implements ReadinessReporter {
    * holiday.jpg. A JSON result stays an unnamed value, so that a parent's last step can read it.
    */
   private Content result(Path output, WorkContext job) throws IOException {
-    String mediaType =
-        MediaTypeFactory.getMediaType(output.toFile().getName())
-            .map(MediaType::toString)
-            .orElse(Content.BINARY);
+    String mediaType = MediaTypes.of(output.toFile().getName());
     Blob read = job.workspace().read(output);
     // Copy a small result to the heap, since it is stored inline in its job's database row.
     Blob blob =

@@ -1,10 +1,10 @@
 package io.grapevine.starter.payloads;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.util.Objects.requireNonNullElse;
 
 import io.grapevine.client.WorkException;
 import io.grapevine.files.ForeignFile;
+import io.grapevine.files.MediaTypes;
 import io.grapevine.files.Workspace;
 import io.grapevine.job.Content;
 import io.grapevine.job.FileEntry;
@@ -20,7 +20,6 @@ import java.io.OutputStream;
 import java.io.RandomAccessFile;
 import java.io.Reader;
 import java.io.Writer;
-import java.net.URLConnection;
 import java.nio.channels.Channel;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -126,10 +125,9 @@ public final class PathModule extends SimpleModule {
 
     private static FileEntry entry(String place, Path path) throws IOException {
       String name = String.valueOf(path.getFileName());
-      String mediaType = URLConnection.guessContentTypeFromName(name);
       Optional<Workspace> workspace = CurrentJob.get().map(it -> it.context().workspace());
       Blob blob = workspace.isPresent() ? workspace.get().read(path) : ForeignFile.read(path);
-      return new FileEntry(place, name, requireNonNullElse(mediaType, Content.BINARY), blob);
+      return new FileEntry(place, name, MediaTypes.of(name), blob);
     }
   }
 
