@@ -2,6 +2,7 @@ package io.grapevine.job;
 
 import static java.util.Objects.requireNonNullElse;
 
+import io.grapevine.limits.Backoff;
 import io.grapevine.limits.Comparables;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -39,10 +40,7 @@ public record BackoffPolicy(Duration initial, Duration max) {
    */
   public Duration after(int attempts, JobId job) {
     int jitter = Math.floorMod(31L * job.hashCode() + 37L * attempts, MAX_JITTER + 1);
-    Duration delay = initial;
-    for (int doubled = 1; doubled < attempts && delay.compareTo(max) < 0; doubled++) {
-      delay = delay.multipliedBy(2);
-    }
+    Duration delay = new Backoff(initial, max).after(attempts - 1);
     return Comparables.min(delay.plus(delay.dividedBy(1_000).multipliedBy(jitter)), max);
   }
 

@@ -9,6 +9,15 @@ import java.time.Duration;
  */
 public record Backoff(Duration delay, Duration maxDelay) {
   public Backoff next() {
-    return new Backoff(Comparables.min(delay.multipliedBy(2), maxDelay), maxDelay);
+    return new Backoff(after(1), maxDelay);
+  }
+
+  /** Returns the delay after so many doublings. */
+  public Duration after(int doublings) {
+    Duration doubled = delay;
+    for (int done = 0; done < doublings && doubled.compareTo(maxDelay) < 0; done++) {
+      doubled = doubled.multipliedBy(2);
+    }
+    return Comparables.min(doubled, maxDelay);
   }
 }

@@ -13,8 +13,6 @@ public final class RetryDelay {
   /** The longest delay. */
   public static final Duration LONGEST = Duration.ofMinutes(1);
 
-  private static final int MAX_DOUBLINGS = 10;
-
   private RetryDelay() {}
 
   /**
@@ -34,7 +32,6 @@ public final class RetryDelay {
    * but never shorter than {@link #FIRST}.
    */
   public static Duration after(int failures, Duration timeLeft) {
-    Duration usual = FIRST.multipliedBy(1L << Math.clamp(failures - 1L, 0, MAX_DOUBLINGS));
-    return min(min(usual, LONGEST), max(FIRST, timeLeft.dividedBy(2)));
+    return min(new Backoff(FIRST, LONGEST).after(failures - 1), max(FIRST, timeLeft.dividedBy(2)));
   }
 }

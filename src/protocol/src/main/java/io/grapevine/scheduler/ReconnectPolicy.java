@@ -1,7 +1,6 @@
 package io.grapevine.scheduler;
 
-import static io.grapevine.limits.Comparables.min;
-
+import io.grapevine.limits.Backoff;
 import java.time.Duration;
 
 /**
@@ -47,6 +46,6 @@ public record ReconnectPolicy(
   /** The delay before the next dial of a lost attempt. */
   Duration delay(Attempt lost) {
     int doublings = Math.max(0, lost.reconnects - 1) + lost.failedDials;
-    return min(delay.multipliedBy(1L << Math.min(doublings, Short.SIZE)), maxDelay);
+    return new Backoff(delay, maxDelay).after(doublings);
   }
 }

@@ -6,6 +6,7 @@ import static io.grapevine.limits.Comparables.min;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.limits.Backoff;
 import io.grapevine.limits.Comparables;
 import io.grapevine.limits.RetryDelay;
 import java.time.Duration;
@@ -34,9 +35,8 @@ final class RetryBackoff {
   static final Instant NEVER = Instant.MAX;
 
   /** A worker's backoff after the first declined award. It doubles with each further decline. */
-  private static final Duration DECLINED = Duration.ofMillis(50);
-
-  private static final int MAX_DOUBLINGS = 10;
+  private static final Backoff DECLINED =
+      new Backoff(Duration.ofMillis(50), Duration.ofMillis(51_200));
 
   /**
    * The number of declined awards after which all workers share one growing backoff. Otherwise many
@@ -99,9 +99,9 @@ final class RetryBackoff {
    * of its total backoff time so far.
    */
   void declined(PeerId worker, Instant now, Duration timeLeft) {
-    Duration backoff = DECLINED.multipliedBy(1L << Math.min(declines++, MAX_DOUBLINGS));
+    Duration backoff = DECLINED.after(declines++);
     Duration cost = declinedFor.getOrDefault(worker, Duration.ZERO);
-    backoff = min(max(backoff, cost.dividedBy(8)), max(DECLINED, timeLeft.dividedBy(2)));
+    backoff = min(max(backoff, cost.dividedBy(8)), max(DECLINED.delay(), timeLeft.dividedBy(2)));
     declinedFor.put(worker, cost.plus(backoff));
     ends.merge(worker, now.plus(backoff), Comparables::max);
     if (declines > MANY_DECLINES) {

@@ -4,6 +4,7 @@ import static io.grapevine.limits.Comparables.max;
 import static io.grapevine.limits.Comparables.min;
 
 import io.grapevine.job.CallbackStatus;
+import io.grapevine.limits.Backoff;
 import java.time.Duration;
 import java.time.Instant;
 
@@ -15,7 +16,7 @@ import java.time.Instant;
 final class RetrySchedule {
   static final int MAX_ATTEMPTS = 30;
 
-  private static final Duration MAX_BACKOFF = Duration.ofHours(4);
+  private static final Backoff BACKOFF = new Backoff(Duration.ofSeconds(1), Duration.ofHours(4));
 
   /** The longest backoff that a receiver can request with {@code Retry-After}. */
   private static final Duration MAX_RETRY_AFTER = Duration.ofDays(1);
@@ -50,7 +51,7 @@ final class RetrySchedule {
   }
 
   private static Duration backoff(int failures, double random) {
-    Duration usual = min(Duration.ofSeconds(1L << (failures - 1)), MAX_BACKOFF);
+    Duration usual = BACKOFF.after(failures - 1);
     return usual.plusMillis((long) (usual.toMillis() * JITTER * random));
   }
 }
