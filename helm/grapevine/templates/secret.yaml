@@ -5,11 +5,6 @@ existingSecret instead.
 */}}
 {{- $name := include "grapevine.fullname" . }}
 {{- $present := lookup "v1" "Secret" .Release.Namespace $name | default dict }}
-{{- $annotations := dig "metadata" "annotations" dict $present }}
-{{- $isInRelease := eq (get $annotations "meta.helm.sh/release-name") .Release.Name }}
-{{- if and .Release.IsUpgrade $isInRelease (ne (get $annotations "helm.sh/resource-policy") "keep") }}
-{{- fail (printf "This upgrade would delete the keys that an earlier chart version created. Protect them with this command, then upgrade again. Do not uninstall before that:\n\n  kubectl --namespace %s annotate secret %s helm.sh/resource-policy=keep\n" .Release.Namespace $name) }}
-{{- end }}
 {{- if not (or .Values.existingSecret $present) }}
 apiVersion: v1
 kind: Secret

@@ -1,6 +1,5 @@
 package io.grapevine.job;
 
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -24,12 +23,6 @@ public final class Version {
 
   /** The agent string that this program sends in libp2p's Identify protocol. */
   public static final String AGENT = AGENT_PREFIX + CURRENT;
-
-  /**
-   * The optional protocol features that this version supports. A release that adds a message must
-   * add a capability name for it, and send the message only to peers that announce that capability.
-   */
-  public static final List<String> CAPABILITIES = List.of("take-over");
 
   private Version() {}
 

@@ -380,54 +380,27 @@ public class SettingsCheckTest {
 
   @ParameterizedTest
   @CsvSource({
-    "jobs.allowed-workers, 12D3KooW, Invite each worker",
-    "jobs.keep-all-outcomes, true, add requester",
-    "jobs.max-timeout, 1h, always 365 days",
-    "jobs.max-timeout, soon, always 365 days",
-    "network.access.allowed-networks, 10.0.0.0/8, denied-networks",
-    "network.access.allowed-peers, 12D3KooW, grapevine remove",
-    "network.access.denied-peers, 12D3KooW, grapevine remove",
-    "network.access.denied-peers, ${UNSET}, grapevine remove",
-    "network.port-mapping, true, your router",
-    "rest.client-header, X-User, always X-Client-Id",
-    "rest.client-header, '', always X-Client-Id",
-    "rest.event-stream-heartbeat, 5s, always 15 seconds",
-    "web-scrape.browser, chromium, renders",
-    "work-type-jars, jars, starter",
-    "worker.allowed-requesters, ada@12D3KooW, as workers only",
-    "worker.only-when-idle, true, grapevine.worker.hours",
-    "worker.only-when-idle, ${UNSET:true}, grapevine.worker.hours",
-    "worker.result-retention, 1h, for 7 days"
+    "jobs.allowed-workers, 12D3KooW",
+    "network.access.allowed-networks, 10.0.0.0/8",
+    "network.access.allowed-peers, 12D3KooW",
+    "network.access.denied-peers, 12D3KooW",
+    "network.access.denied-peers, ${UNSET}",
+    "worker.allowed-requesters, ada@12D3KooW"
   })
-  void removedSettingIsRefusedWithAdviceInEveryForm(String setting, String value, String advice) {
+  void removedAccessListIsRefusedInEveryForm(String setting, String value) {
     String name = "grapevine." + setting;
 
     assertThat(mistakesInEveryForm(name, value))
-        .allSatisfy((_, said) -> assertThat(said).contains(name + " has been removed.", advice));
+        .allSatisfy(
+            (_, said) -> assertThat(said).contains(name + " has been removed.", "members.md"));
     assertThat(mistakesInEveryForm(name + "[0]", value))
-        .allSatisfy((_, said) -> assertThat(said).contains(name + " has been removed.", advice));
+        .allSatisfy(
+            (_, said) -> assertThat(said).contains(name + " has been removed.", "members.md"));
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "jobs.allowed-workers, ''",
-    "jobs.keep-all-outcomes, false",
-    "jobs.max-timeout, 365d",
-    "jobs.max-timeout, 8760h",
-    "network.access.allowed-networks, ''",
-    "network.access.allowed-peers, ''",
-    "network.access.denied-peers, ${UNSET:}",
-    "network.port-mapping, false",
-    "rest.client-header, x-client-id",
-    "rest.event-stream-heartbeat, PT15S",
-    "rest.event-stream-heartbeat, ${UNSET:15s}",
-    "web-scrape.browser, ''",
-    "work-type-jars, ''",
-    "worker.allowed-requesters, ''",
-    "worker.only-when-idle, off",
-    "worker.result-retention, P7D"
-  })
-  void removedSettingIsAcceptedWithItsOldDefaultInEveryForm(String setting, String value) {
+  @CsvSource({"jobs.allowed-workers, ''", "network.access.denied-peers, ${UNSET:}"})
+  void emptyRemovedAccessListIsAcceptedInEveryForm(String setting, String value) {
     assertThat(mistakesInEveryForm("grapevine." + setting, value))
         .allSatisfy((_, said) -> assertThat(said).isEmpty());
   }

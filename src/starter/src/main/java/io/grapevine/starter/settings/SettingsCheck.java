@@ -13,6 +13,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -54,6 +55,15 @@ public final class SettingsCheck implements BindHandler {
   /** Top-level prefixes of Spring Boot's settings, which are not checked. */
   private static final Set<String> SPRING_PREFIXES =
       Set.of("debug", "info", "logging", "management", "server", "spring", "springdoc", "trace");
+
+  /** These stop the start even from the environment, because ignoring one would widen access. */
+  private static final List<String> REMOVED_ACCESS_LISTS =
+      List.of(
+          "grapevine.jobs.allowed-workers",
+          "grapevine.network.access.allowed-networks",
+          "grapevine.network.access.allowed-peers",
+          "grapevine.network.access.denied-peers",
+          "grapevine.worker.allowed-requesters");
 
   /**
    * Environment variables that cause no warning: those that the command line reads, and those that
@@ -249,12 +259,14 @@ public final class SettingsCheck implements BindHandler {
       if (!isChecked || known.contains(name) || isListEntry(name)) {
         continue;
       }
-      RemovedSetting removed = RemovedSetting.find(name).orElse(null);
-      if (removed != null) {
+      String list = removedAccessList(name).orElse(null);
+      if (list != null) {
         ConfigurationProperty given = source.getConfigurationProperty(name);
-        if (given == null
-            || !removed.isOldDefault(placeholders.resolvePlaceholders(given.getValue()))) {
-          mistakes.add("%s has been removed. %s".formatted(removed.name(), removed.advice()));
+        if (given == null || !"".equals(placeholders.resolvePlaceholders(given.getValue()))) {
+          mistakes.add(
+              list
+                  + " has been removed. Invitations decide who takes part: see"
+                  + " docs/guides/members.md.");
         }
       } else if (new UnboundElementsSourceFilter().apply(source)) {
         mistakes.add(describeUnknown(name));
@@ -264,6 +276,12 @@ public final class SettingsCheck implements BindHandler {
         LOG.warn("{} in the environment is not a setting and is ignored", name);
       }
     }
+  }
+
+  private static Optional<String> removedAccessList(ConfigurationPropertyName name) {
+    return REMOVED_ACCESS_LISTS.stream()
+        .filter(it -> letters(name).startsWith(letters(ConfigurationPropertyName.of(it))))
+        .findFirst();
   }
 
   private boolean isListEntry(ConfigurationPropertyName name) {
