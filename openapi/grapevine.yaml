@@ -2195,9 +2195,9 @@ components:
       name: month
       in: query
       description: >-
-        A month in UTC, such as 2030-01, or the word earlier for totals that predate monthly accounting. By default, all
+        A month in UTC, such as 2030-01. By default, all
         months are included.
-      schema: {type: string, pattern: "^([0-9]{4}-(0[1-9]|1[0-2])|earlier)$"}
+      schema: {type: string, pattern: "^[0-9]{4}-(0[1-9]|1[0-2])$"}
     Prefer:
       name: Prefer
       in: header
@@ -4408,7 +4408,7 @@ components:
       type: object
       description: What one payee has earned in one month. The kind and the id together identify the payee.
       properties:
-        month: {type: string, description: "The month in UTC, or the word earlier for totals that predate monthly accounting."}
+        month: {type: string, description: "The month in UTC."}
         kind:
           type: string
           description: >-
@@ -4581,5 +4581,5 @@ components:
         web-scrape], obstacles: {http: "the endpoint of http accepts no connections"}, failing: [], codeVersion: null,
         reloadFailure: null, attributes: {arch: amd64, cpus: "2", memory-mb: "24102", name: worker-3, os: linux},
         load: {running: 0, reserved: 1, slots: 2, cpu: 1.0, memory: 0.36}, lastSeen: "2027-01-01T03:43:17.047Z",
-        version: "0.1.0-SNAPSHOT", capabilities: [take-over], self: false, reach: {way: DIRECT, relay: null, relayName: null,
+        version: "0.1.0-SNAPSHOT", capabilities: [ledger], self: false, reach: {way: DIRECT, relay: null, relayName: null,
         detail: "It dialled this machine from /ip4/127.0.0.1/tcp/40056."}}], nextCursor: null}

@@ -31,6 +31,7 @@ REWARD = 5
 LAST_BUILD_WITH_REMOVED_OPTIONS = "6ae8c2fd2"
 LAST_BUILD_WITHOUT_SERIES = "6ae8c2fd2"
 READER_KEY = "reader-0123456789"
+LARGE_ITEMS = 80 * [{"divisor": 10**900}] + [{"divisor": 2}]
 Build = collections.namedtuple("Build", "jar python_path")
 CURRENT = Build(JAR, f"{ROOT}/src/python/src:{ROOT}/target/python")
 
@@ -247,6 +248,15 @@ class WorkWithRemovedOptions(Work):
         batch = {"type": work_type, "common": {"dividend": 6}, "items": [{"divisor": 2}, {"divisor": 0}]}
         return self.network.call("POST", f"batches?maxAttempts=1{query}", batch)["id"]
 
+    def submit_large_batch(self, **members):
+        """Its items are a file, and it has an idempotency key."""
+        path, key = f"batches?after={self.keyed}", {"Idempotency-Key": "large"}
+        return json.loads(self.network.send("POST", path, {"type": "divide", **members}, headers=key)[1])["id"]
+
+    def results_of(self, batch):
+        lines = self.network.exchange("GET", f"batches/{batch}/results").splitlines()
+        return [json.loads(line).get("result") for line in lines]
+
     def reader_sees(self, job):
         return self.network.send("GET", f"jobs/{job}/payload", key=READER_KEY)[0] == 200
 
@@ -276,6 +286,7 @@ class WorkWithRemovedOptions(Work):
         self.expanded_batch = self.submit_batch("unserved")
         until("the batch has its children", lambda: network.children(self.expanded_batch) == 2 * ["QUEUED"])
         self.unexpanded_batch = self.submit_batch("divide", f"&after={self.keyed}")
+        self.large_batch = self.submit_large_batch(common={"dividend": 6}, items=LARGE_ITEMS)
 
         self.awarded = network.submit("hold", 3, **self.options)
         self.results[self.awarded] = b"3"
@@ -299,18 +310,19 @@ class WorkWithRemovedOptions(Work):
         until("the schedule with removed options runs again", lambda: self.scheduled_jobs() - earlier_jobs)
 
         assert network.exchange("GET", f"batches/{self.failed_batch}/results") == self.batch_results
-        status, problem = network.send("POST", f"jobs/{self.failed_batch}/retry")
-        assert status == 409 and b"common members" in problem, problem
-        self.check_failure(self.expanded_batch, 2 * ["CANCELLED"])
+        self.retried_batch = network.call("POST", f"jobs/{self.failed_batch}/retry")["id"]
+        assert network.children(self.expanded_batch) == 2 * ["QUEUED"]
+        network.call("POST", f"jobs/{self.expanded_batch}/cancel")
+        assert self.submit_large_batch(items=[{"dividend": 6, **it} for it in LARGE_ITEMS]) == self.large_batch
 
     def finish(self):
         super().finish()
-        self.check_failure(self.unexpanded_batch, [])
-
-    def check_failure(self, batch, children):
-        self.network.await_status(batch, "FAILED")
-        assert "common members" in self.network.call("GET", f"jobs/{batch}")["failure"]["detail"]
-        assert self.network.children(batch) == children
+        for batch in self.retried_batch, self.unexpanded_batch:
+            self.network.await_status(batch, "FAILED")
+            assert sorted(self.network.children(batch)) == ["FAILED", "SUCCEEDED"]
+            assert 3 in self.results_of(batch)
+        self.network.await_status(self.large_batch, "SUCCEEDED")
+        assert sorted(self.results_of(self.large_batch)) == 80 * [0] + [3]
 
 
 class Series:

@@ -287,6 +287,7 @@ class PackageArrows {
           with(
               HTTP_WORK,
               "coordination",
+              "okhttp3",
               "org.apache.tomcat.util.http.fileupload",
               "org.springframework.http",
               "org.springframework.web.util",
@@ -307,14 +308,7 @@ class PackageArrows {
 
   @ArchTest
   static final ArchRule commandHandlerDependsOnlyOnTheWorkApiJobAndCoordination =
-      only(
-          "work.command",
-          WORK,
-          "job",
-          "coordination",
-          "org.slf4j",
-          "org.springframework.http",
-          SPRING_UTILITIES);
+      only("work.command", WORK, "job", "coordination", "org.slf4j", SPRING_UTILITIES);
 
   @ArchTest
   static final ArchRule callbacksDependOnlyOnCoordinationAndTheHttpClient =
@@ -350,6 +344,7 @@ class PackageArrows {
           "storage.sql",
           "storage.files",
           "storage.rows",
+          "storage.upgrade",
           "storage.maintenance",
           "storage.queue",
           "storage.jobs",
@@ -379,12 +374,12 @@ class PackageArrows {
       layers("starter.payloads", "starter.transactions", "starter.handlers", "starter");
 
   @ArchTest
-  static final ArchRule storageHasJsonOnlyForTheStateOfParents =
+  static final ArchRule storageHasJsonOnlyForTheStateOfParentsAndOldPayloads =
       noClasses()
           .that()
           .resideInAPackage(named("storage"))
           .and()
-          .doNotHaveSimpleName("ParentState")
+          .haveNameNotMatching(".*[.](ParentState|OldPayloads)")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("..jackson..");
@@ -512,7 +507,8 @@ class PackageArrows {
     }
     for (String other : others) {
       boolean outside =
-          Stream.of("org.", "com.", "tools.", "javax.", "software.").anyMatch(other::startsWith);
+          Stream.of("org.", "com.", "tools.", "javax.", "software.", "okhttp3")
+              .anyMatch(other::startsWith);
       allowed.add(outside ? other + ".." : other.equals(WORK) ? WORK : named(other));
     }
     return classes()

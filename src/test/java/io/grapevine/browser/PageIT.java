@@ -25,7 +25,9 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalTime;
+import java.time.YearMonth;
 import java.time.ZoneId;
+import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
@@ -329,7 +331,7 @@ class PageIT extends PageFixture {
     browser.open(page("studio") + "#/rewards");
     browser.see(" 1 7 12D3Koo");
     browser.see("Total");
-    browser.select(".filters select", "earlier");
+    browser.select(".filters select", YearMonth.now(ZoneOffset.UTC).minusYears(1).toString());
     browser.see("Nothing was earned");
   }
 

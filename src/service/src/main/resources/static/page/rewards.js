@@ -11,7 +11,7 @@ const MONTHS = 24;
 
 export async function show({ element, parameters: { month }, signal }) {
   const { items } = await get('rewards', { month }, signal);
-  const months = [...recentMonths(), 'earlier'].map(it => [it, it]);
+  const months = recentMonths().map(it => [it, it]);
   const hasMachines = items.some(one => one.kind === 'MACHINE');
   render(
     element,

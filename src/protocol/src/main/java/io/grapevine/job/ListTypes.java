@@ -20,12 +20,6 @@ public final class ListTypes {
    */
   public static final String DECIMAL_POINT = ";decimal=point";
 
-  /**
-   * A form of batch that earlier builds stored, whose first line holds members that all items
-   * share. Such a batch can still be read, but it can neither run nor be retried.
-   */
-  public static final String COMMON_ITEMS = ITEMS + ";header=common";
-
   private ListTypes() {}
 
   /**
@@ -45,10 +39,7 @@ public final class ListTypes {
 
   /** Whether a payload with this media type makes its job a batch. */
   public static boolean isBatch(String mediaType) {
-    return mediaType.equals(ITEMS)
-        || mediaType.startsWith(TEXT_ITEMS)
-        || mediaType.equals(COMMON_ITEMS)
-        || isChildren(mediaType);
+    return mediaType.equals(ITEMS) || mediaType.startsWith(TEXT_ITEMS) || isChildren(mediaType);
   }
 
   /**

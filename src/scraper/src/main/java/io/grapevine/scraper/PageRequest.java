@@ -1,6 +1,5 @@
 package io.grapevine.scraper;
 
-import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import io.grapevine.work.WorkFailedException;
 import io.grapevine.work.http.HttpUrl;
 import java.util.Locale;
@@ -16,7 +15,6 @@ import org.jspecify.annotations.Nullable;
  * @param headers request headers, which override the defaults
  * @param maxBytes the maximum page size in bytes; a longer page is truncated
  */
-@JsonIgnoreProperties("render") // Removed option; the schema still accepts false.
 record PageRequest(String url, @Nullable Map<String, String> headers, @Nullable Integer maxBytes) {
   /**
    * Lower-case names of the headers that are safe to send to any site. Other headers, such as

@@ -71,11 +71,6 @@ final class WebScrapeHandler implements PayloadInspector, AutoCloseable {
             "type": "integer",
             "minimum": 1,
             "maximum": 20971520
-          },
-          "render": {
-            "description": "Rendering has been removed, so this can only be false.",
-            "const": false,
-            "errorMessage": {"const": "has been removed; to run the scripts of a page, use a browser in a work type of your own"}
           }
         }
       }

@@ -2,7 +2,6 @@ package io.grapevine.scraper;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
@@ -322,19 +321,12 @@ class WebScrapeHandlerTest extends ScrapeFixture {
   }
 
   @Test
-  void renderingIsRefusedAsRemoved() throws Exception {
+  void unknownOptionIsRefusedByItsName() throws Exception {
     String payload = "{\"url\": \"http://h/\", \"render\": true}";
     assertThat(new HandlerCatalog(List.of(handler())).check(TYPE, Runs.json(payload)))
         .singleElement()
         .asString()
-        .contains("render", "has been removed");
-  }
-
-  @Test
-  void storedPayloadThatTurnsRenderingOffStillRuns() throws Exception {
-    String url = serverOf("200 OK", new byte[0]).url("/");
-    TestContext job = TestContext.of("{\"url\": \"%s\", \"render\": false}".formatted(url));
-    assertThatNoException().isThrownBy(() -> handler().run(job));
+        .contains("render");
   }
 
   @Test

@@ -869,7 +869,7 @@ class JobQueueTest {
     JsonNode rewards = get("rewards", "Rewards");
     assertThat(rewards.path("items"))
         .filteredOn(
-            it -> text(it, "/kind").equals("MACHINE") && !text(it, "/month").equals("earlier"))
+            it -> text(it, "/kind").equals("MACHINE") && !text(it, "/month").equals("1970-01"))
         .isNotEmpty()
         .map(it -> it.path("reward").asLong())
         .allMatch(sum -> sum > 0 && sum % 7 == 0);
@@ -884,7 +884,7 @@ class JobQueueTest {
     String insert =
 """
 INSERT INTO rewards SELECT '9000-01', 'POOL:a.b-' || value, 'one', value, 7 FROM json_each('%2$s')
-UNION ALL VALUES ('', 'MACHINE:%1$s', 'one', 1, 1), ('', 'MACHINE:%1$s', 'other', 2, NULL)
+UNION ALL VALUES ('1970-01', 'MACHINE:%1$s', 'one', 1, 1), ('1970-01', 'MACHINE:%1$s', 'other', 2, NULL)
 """
             .formatted(machine, IntStream.rangeClosed(1000, 2000).boxed().toList());
     peer.getBean(Database.class)
@@ -897,9 +897,9 @@ UNION ALL VALUES ('', 'MACHINE:%1$s', 'one', 1, 1), ('', 'MACHINE:%1$s', 'other'
         .hasSize(1 + 1_001)
         .doesNotHaveDuplicates()
         .endsWith("9000-01,POOL,\"a.b-2000\",\"\",2000,7");
-    assertThat(send(ADA, "GET", "rewards.csv?month=earlier", "").body())
+    assertThat(send(ADA, "GET", "rewards.csv?month=1970-01", "").body())
         .isEqualTo(
-            "month,kind,id,name,reward,jobs\r\nearlier,MACHINE,\"%s\",\"'=1+1\",3,\r\n", machine);
+            "month,kind,id,name,reward,jobs\r\n1970-01,MACHINE,\"%s\",\"'=1+1\",3,\r\n", machine);
     call(ADA, "GET", "rewards.csv?month=2030-13", "", 400);
   }
 

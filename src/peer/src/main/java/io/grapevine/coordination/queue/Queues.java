@@ -109,8 +109,7 @@ public interface Queues {
   /**
    * One payee's earnings from this store's jobs that finished in a given month.
    *
-   * @param month the month in UTC, such as {@code 2030-01}, or empty for earnings that predate
-   *     monthly accounting
+   * @param month the month in UTC, such as {@code 2030-01}
    * @param jobs the number of rewarded jobs, or null if part of the reward predates job counting
    */
   record Earnings(String month, Payee payee, long reward, @Nullable Long jobs) {}

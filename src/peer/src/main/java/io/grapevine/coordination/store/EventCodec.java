@@ -183,9 +183,12 @@ public final class EventCodec {
     }
   }
 
-  /** Awards of earlier builds can have the reason {@code PREFERRED}, which is read as no reason. */
+  /** A reason only explains an award, so one of another version is read as none. */
   private static @Nullable ChoiceReason choice(String text) {
-    return text.equals("PREFERRED") ? null : ChoiceReason.valueOf(text);
+    return Arrays.stream(ChoiceReason.values())
+        .filter(it -> it.name().equals(text))
+        .findAny()
+        .orElse(null);
   }
 
   private static PeerId peer(String text) {

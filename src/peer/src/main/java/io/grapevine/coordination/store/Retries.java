@@ -10,7 +10,6 @@ import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobOptionsBuilder;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
-import io.grapevine.job.ListTypes;
 import io.grapevine.job.OptionRules;
 import java.util.ArrayList;
 import java.util.List;
@@ -107,10 +106,6 @@ public record Retries(JobReader store, CoordinationService service) {
 
   /** Refuses a retry that would repeat successes, unless they are harmless parts of a split job. */
   private void requireReusableChildren(JobSpec job) throws NotRetriedException {
-    require(
-        !job.payload().mediaType().equals(ListTypes.COMMON_ITEMS),
-        "Batches no longer support common members. Submit the items that have not succeeded as a"
-            + " new batch.");
     require(
         !job.isBatch() || !store.series().hasUnusableList(job.id()),
         "The batch was refused or is damaged, or one of its files was deleted to free disk space."

@@ -34,6 +34,7 @@ import io.grapevine.storage.rows.SqlCallbackStore;
 import io.grapevine.storage.schedules.SqlScheduleStore;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.StoreException;
+import io.grapevine.storage.upgrade.StoreUpgrade;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.function.Function;
@@ -100,7 +101,9 @@ public final class SqlBackend implements AutoCloseable {
       JobStoreConfig config,
       InstantSource clock,
       Function<PeerId, Payee> payees) {
-    SqlBackend backend = new SqlBackend(new JobTables(self, database, clock), config, payees);
+    JobTables tables = new JobTables(self, database, clock);
+    StoreUpgrade.run(tables);
+    SqlBackend backend = new SqlBackend(tables, config, payees);
     backend.queue.lease().register();
     backend.maintenance.retention().start();
     return backend;

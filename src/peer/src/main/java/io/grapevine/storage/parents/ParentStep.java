@@ -22,7 +22,6 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
-import io.grapevine.job.ListTypes;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.Usage;
@@ -238,11 +237,6 @@ public final class ParentStep {
     try {
       if (isStalled) {
         state.askedToStop(StalledTrees.NO_SPACE);
-      }
-      if (spec.payload().mediaType().equals(ListTypes.COMMON_ITEMS) && state.stop() == null) {
-        throw new RefusedException(
-            "batches no longer support common members, so submit the unfinished items as a new"
-                + " batch");
       }
       advance();
     } catch (RefusedException refused) {

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.grapevine.coordination.CoordinationConfig;
@@ -541,19 +540,6 @@ abstract class JobTreesContract {
   void batchRunsAnItemWhoseInspectorCannotNameItsGroup() {
     tend();
     assertResult(submitLogin(ListTypes.ITEMS, "{'password':'without a site'}\n"), "[true]");
-  }
-
-  @Test
-  void batchWithCommonMembersFailsWithoutRunningAnItemAndCannotBeRetried() {
-    tend();
-    JobId batch = submitLogin(ListTypes.COMMON_ITEMS, "{'site':'fast'}\n{'password':'a'}\n");
-
-    assertRefused(batch, "no longer support common members");
-    assertThat(children(batch)).isEmpty();
-    assertThat(job(batch).spec().isBatch()).isTrue();
-    assertThatThrownBy(() -> mend(batch, JobOptions.DEFAULTS))
-        .isInstanceOf(Retries.NotRetriedException.class)
-        .hasMessageContaining("Submit the items that have not succeeded");
   }
 
   @Test

@@ -117,7 +117,7 @@ class ReleasedStoreTest {
       assertThat(storageOf(store).queues().rewards(null))
           .containsExactly(
               new Earnings(
-                  schema == 1 ? "" : JobSamples.START.toString().substring(0, 7),
+                  schema == 1 ? "1970-01" : JobSamples.START.toString().substring(0, 7),
                   Payee.machine(JobSamples.peer(5)),
                   7,
                   null));
@@ -218,41 +218,6 @@ class ReleasedStoreTest {
       Schedule schedule = storageOf(store).schedules().find(NIGHTLY).orElseThrow();
       assertThat(requireNonNull(schedule.definition()).job())
           .isEqualTo(StoredJobs.submitted(4).spec());
-    }
-  }
-
-  /** The clock stands still and no worker runs, so only the migration can make the parent due. */
-  @Test
-  void expandedBatchWithCommonMembersIsDueAtOnceAndStops() throws SQLException, IOException {
-    rewriteSubmission(PARENT, event -> event.replace("text/plain", ListTypes.COMMON_ITEMS));
-    try (var old = DriverManager.getConnection(url);
-        var update =
-            old.prepareStatement("UPDATE submissions SET payload_type = ? WHERE job = ?")) {
-      update.setString(1, ListTypes.COMMON_ITEMS);
-      update.setBytes(2, Columns.id(PARENT));
-      update.executeUpdate();
-    }
-
-    try (Database database = Database.open(DatabaseConfig.of(url));
-        SqlJobStore store = open(database)) {
-      var due =
-          storageOf(store)
-              .trees
-              .sql("due_parents")
-              .with("now", JobSamples.START)
-              .with("self", StoredJobs.SELF)
-              .with("now_millis", JobSamples.START.toEpochMilli());
-      assertThat(storageOf(store).trees.scan(due, JobTables::id)).containsExactly(PARENT);
-
-      takeStep(storageOf(store), PARENT);
-
-      assertThat(
-              TestSql.reads(database)
-                  .sql("SELECT state FROM fan_outs WHERE stopping = 1")
-                  .query(String.class)
-                  .single())
-          .contains("no longer support common members");
-      assertThat(store.result(JobSamples.job(11))).isPresent();
     }
   }
 

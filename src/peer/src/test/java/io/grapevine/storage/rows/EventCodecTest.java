@@ -105,11 +105,12 @@ class EventCodecTest {
   }
 
   @Test
-  void awardToAPreferredWorkerIsDecodedWithoutAReason() {
+  void awardWithAReasonOfAnotherVersionIsDecodedWithoutOne() {
     String current = EventCodec.encode(samples().get(2));
     String stored = current.replaceFirst("}$", ",\"reason\":\"%s\"}");
 
     assertThat(EventCodec.decode(stored.formatted("PREFERRED"))).isEqualTo(samples().get(2));
+    assertThat(EventCodec.decode(stored.formatted("CHEAPEST"))).isEqualTo(samples().get(2));
     assertThat(((JobEvent.Awarded) EventCodec.decode(stored.formatted("SOONEST"))).reason())
         .isEqualTo(ChoiceReason.SOONEST);
   }

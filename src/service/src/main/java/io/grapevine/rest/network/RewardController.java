@@ -23,11 +23,6 @@ import org.springframework.web.bind.annotation.RestController;
 /** Reports each payee's monthly rewards for the jobs in this peer's store. */
 @RestController
 final class RewardController {
-  /**
-   * The API's name for totals that predate monthly accounting, which are stored with an empty
-   * month.
-   */
-  private static final String EARLIER = "earlier";
 
   private static final String MONTH = "\\d{4}-(?:0[1-9]|1[0-2])";
 
@@ -56,7 +51,7 @@ final class RewardController {
   @GetMapping(path = "/api/v1/rewards", produces = MediaType.APPLICATION_JSON_VALUE)
   @Requires(AccessLevel.READ)
   Rewards list(@RequestParam @Nullable String month) {
-    return new Rewards(queues.rewards(storedMonth(month)).stream().map(this::view).toList());
+    return new Rewards(queues.rewards(checked(month)).stream().map(this::view).toList());
   }
 
   /**
@@ -100,20 +95,13 @@ final class RewardController {
         payee.kind() == Payee.Kind.MACHINE
             ? PeerId.ofText(payee.id()).flatMap(names::lookUp).orElse(null)
             : null;
-    return new RewardView(
-        sum.month().isEmpty() ? EARLIER : sum.month(),
-        payee.kind(),
-        payee.id(),
-        name,
-        sum.reward(),
-        sum.jobs());
+    return new RewardView(sum.month(), payee.kind(), payee.id(), name, sum.reward(), sum.jobs());
   }
 
-  private static @Nullable String storedMonth(@Nullable String month) {
-    if (month != null && !month.matches(MONTH + "|" + EARLIER)) {
-      throw Parameters.invalidParameter(
-          "month", "must be a month such as 2030-01, or the word earlier");
+  private static @Nullable String checked(@Nullable String month) {
+    if (month != null && !month.matches(MONTH)) {
+      throw Parameters.invalidParameter("month", "must be a month such as 2030-01");
     }
-    return EARLIER.equals(month) ? "" : month;
+    return month;
   }
 }
