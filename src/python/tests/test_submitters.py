@@ -44,9 +44,11 @@ THREAD = "import threading; threading.Thread(target=threading.Event().wait, daem
         THREAD,
         "sys.task = asyncio.get_event_loop().create_task(asyncio.Event().wait())",
         "asyncio.get_event_loop().call_later(3600, print)",
+        "import threading; asyncio.get_event_loop().run_in_executor(None, threading.Event().wait)",
+        "asyncio.get_event_loop().add_reader(os.pipe()[0], print)",
         "os.system('tail -f /dev/null &')",
     ],
-    ids=["thread", "coroutine", "timer", "program"],
+    ids=["thread", "coroutine", "timer", "executor", "connection", "program"],
 )
 def test_python_slot_with_leftover_work_serves_only_its_submitter(python: Workers, leaving: str) -> None:
     ada, bob = python
@@ -59,13 +61,14 @@ def test_python_slot_with_leftover_work_serves_only_its_submitter(python: Worker
 
 def test_python_slot_whose_work_has_ended_serves_everyone(python: Workers) -> None:
     ada, bob = python
-    ada.run("subprocess.run('true'); job.progress(1); return asyncio.wait_for(asyncio.sleep(0), 3600)")
+    ada.run("subprocess.run('true'); job.progress(1); return asyncio.wait_for(asyncio.to_thread(int), 3600)")
     assert ada.pid() == bob.pid() == ada.pid()
 
 
-def test_task_that_keeps_its_slot_keeps_it_for_another_submitter(python: Workers) -> None:
+def test_only_a_task_that_keeps_its_slot_may_leave_work_to_another_submitter(python: Workers) -> None:
     ada, bob = python
-    assert ada.run(f"{THREAD}; return os.getpid()") == bob.pid("kept")
+    assert ada.run(f"{THREAD}; return os.getpid()") != bob.pid("kept")
+    assert ada.run(f"{THREAD}; return os.getpid()", "kept") == bob.pid()
 
 
 def test_finalizer_of_an_earlier_job_writes_to_no_job(python: Workers) -> None:

@@ -24,6 +24,7 @@ from typing import Any
 from grapevine._batches import hidden, run_batch
 from grapevine._exiting import finish_files, prepare_exit
 from grapevine._forms import Body
+from grapevine._leftovers import Leftovers
 from grapevine._loading import load, with_own_connections
 from grapevine._messages import Call, Connection, Failure, Message, Program
 from grapevine._options import as_members
@@ -47,6 +48,7 @@ class Slot:
         self.has_ended = threading.Event()
         # All jobs share one loop, so that async clients can be reused across jobs.
         self.loop = asyncio.new_event_loop()
+        self.leftovers = Leftovers(self.loop)
 
     def load(self, program: Program) -> None:
         tasks = [describe(task) for task in load(program)]
@@ -66,16 +68,7 @@ class Slot:
             with contextlib.suppress(OSError):
                 os.chdir(project)
             endings = [it for each in zip(calls, outcomes, strict=True) for it in self.ending(*each)]
-            self.answer(*([LINGERING] if self.has_leftover_work() else []), *endings)
-
-    def has_leftover_work(self) -> bool:
-        """Whether other code could run during the next call. The second thread reports progress."""
-        handles = [*self.loop._ready, *self.loop._scheduled]  # type: ignore[attr-defined]
-        return bool(
-            threading.active_count() > 2
-            or asyncio.all_tasks(self.loop)
-            or any(not it.cancelled() for it in handles)
-        )
+            self.answer(*([LINGERING] if self.leftovers.exist() else []), *endings)
 
     def receive_call(self) -> list[Call]:
         calls = []

@@ -1,6 +1,7 @@
 package io.grapevine.service;
 
 import io.grapevine.job.WorkType;
+import io.grapevine.network.membership.Membership;
 import io.grapevine.os.GpuPool;
 import io.grapevine.os.NvidiaGpus;
 import io.grapevine.service.settings.HttpProperties;
@@ -42,7 +43,8 @@ class EndpointConfiguration {
   }
 
   @Bean
-  HandlerSource grapevineTasks(Optional<SlotTasks> tasks) {
+  HandlerSource grapevineTasks(Optional<SlotTasks> tasks, Membership membership) {
+    tasks.ifPresent(it -> it.deployments().accept(peer -> membership.payeeOf(peer).toText()));
     return tasks.orElse(SlotTasks.NONE)::handlers;
   }
 

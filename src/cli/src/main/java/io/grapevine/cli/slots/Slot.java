@@ -66,7 +66,7 @@ final class Slot {
   private volatile boolean hasLeftoverWork;
   private volatile long loadedAtNanos;
 
-  /** The submitters whose jobs may have left work behind. */
+  /** The submitters whose jobs may have left work behind, except for tasks that keep their slot. */
   private final Set<String> submitters = new HashSet<>();
 
   private boolean hasExited;
@@ -236,7 +236,7 @@ final class Slot {
     }
     SlotJob first = together.getFirst();
     hasLeftoverWork = false;
-    together.forEach(it -> submitters.add(it.submitter()));
+    together.stream().filter(it -> !it.task.keepSlot()).forEach(it -> submitters.add(it.submitter));
     owesMarker = program.logsToPipe() && first.task.jobsPerSlot() == 1;
     if (owesMarker && together.size() == 1) {
       output.divertTo(first::log);
@@ -253,7 +253,7 @@ final class Slot {
    * What that work prints could not be told from the output of this job.
    */
   synchronized boolean worksForOthersThan(SlotJob job) {
-    if (Set.of(job.submitter()).containsAll(submitters)) {
+    if (Set.of(job.submitter).containsAll(submitters)) {
       return false;
     }
     try {

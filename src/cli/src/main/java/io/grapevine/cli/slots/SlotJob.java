@@ -2,7 +2,6 @@ package io.grapevine.cli.slots;
 
 import io.grapevine.cli.slots.SlotConnection.Frame;
 import io.grapevine.cli.slots.SlotMessage.Value;
-import io.grapevine.job.Client;
 import io.grapevine.job.JobId;
 import io.grapevine.job.TraceParent;
 import io.grapevine.work.WorkContext;
@@ -21,6 +20,7 @@ final class SlotJob {
   final long id = IDS.incrementAndGet();
   final TaskDescription task;
   final WorkContext context;
+  final String submitter;
 
   /** Opens when the job's call starts, or when it ends without one. */
   final CountDownLatch turn = new CountDownLatch(1);
@@ -50,9 +50,10 @@ final class SlotJob {
   }
 
   /** Saves the payload's files, so that no slot has to wait for that. */
-  SlotJob(TaskDescription task, WorkContext context, WorkerOutput output) {
+  SlotJob(TaskDescription task, WorkContext context, String submitter, WorkerOutput output) {
     this.task = task;
     this.context = context;
+    this.submitter = submitter;
     this.output = output;
     try {
       folder = context.workspace().path().toUri();
@@ -65,10 +66,6 @@ final class SlotJob {
 
   JobId jobId() {
     return context.attempt().job();
-  }
-
-  String submitter() {
-    return context.submitter().map(Client::name).orElse("");
   }
 
   /**

@@ -19,6 +19,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
@@ -35,6 +37,10 @@ import java.util.function.Supplier;
 final class SlotPool {
   private static final Backoff FIRST_BACKOFF =
       new Backoff(Duration.ofSeconds(1), Duration.ofMinutes(1));
+
+  /** How long a job waits for its new slot. An import may hang, and another worker may be free. */
+  private static final Duration MAX_WAIT = Duration.ofMinutes(5);
+
   private static final int MAX_SUSPECTS = 10_000;
 
   private final List<Place> places;
@@ -76,8 +82,8 @@ final class SlotPool {
     boolean isExclusive;
     boolean isBeingReplaced;
 
-    /** Whether the first waiting job has asked for the next slot. It would starve if it left. */
-    boolean isAwaited;
+    /** The first waiting job's wait for the next slot. That job would starve if it left. */
+    volatile CompletableFuture<Boolean> wait = CompletableFuture.completedFuture(true);
 
     Place(Seat seat, Slot slot) {
       this.seat = seat;
@@ -128,14 +134,14 @@ final class SlotPool {
     dispatch();
   }
 
-  private void dispatch() {
+  private synchronized void dispatch() {
     while (!waiting.isEmpty() && startCall(waiting.getFirst())) {
       waiting.removeIf(running::containsKey);
     }
     if (!waiting.isEmpty()) {
       int spare =
           places.stream()
-              .filter(it -> it.slot.isUsable() || it.isAwaited)
+              .filter(it -> it.slot.isUsable() || !it.wait.isDone())
               .mapToInt(it -> rules.jobs() - it.jobs)
               .sum();
       while (waiting.size() > Math.max(0, spare)) {
@@ -161,20 +167,15 @@ final class SlotPool {
             .sorted(Comparator.comparingInt(it -> it.calls))
             .toList();
     // The output of a shared call goes to no job.
-    boolean takesAny = isShared() || jobs.size() > 1 || first.task.keepSlot();
+    boolean takesAny = isShared() || jobs.size() > 1;
     Place place =
         free.stream()
             .filter(it -> takesAny || !it.slot.worksForOthersThan(first))
             .findFirst()
             .orElse(null);
     if (place == null) {
-      if (!free.isEmpty() && places.stream().noneMatch(it -> it.isAwaited)) {
-        output.report(
-            first
-                + " gets a new slot, because another submitter's job has left work behind. A task"
-                + " that keeps its slot avoids that.");
-        free.getFirst().isAwaited = true;
-        retire(free.getFirst().slot);
+      if (!free.isEmpty() && places.stream().allMatch(it -> it.wait.isDone())) {
+        replaceFor(first, free.getFirst());
       }
       return false;
     }
@@ -197,6 +198,17 @@ final class SlotPool {
       }
     }
     return true;
+  }
+
+  private void replaceFor(SlotJob job, Place place) {
+    job.log("Waiting for a new slot, because another submitter's job has left work behind.\n");
+    place.wait = new CompletableFuture<>();
+    retire(place.slot);
+    var _ =
+        place
+            .wait
+            .orTimeout(MAX_WAIT.toMillis(), TimeUnit.MILLISECONDS)
+            .whenCompleteAsync((_, _) -> dispatch());
   }
 
   /**
@@ -325,11 +337,7 @@ final class SlotPool {
   synchronized void close() {
     isClosed = true;
     places.forEach(it -> retire(it.slot));
-    places.forEach(this::stopAwaiting);
-  }
-
-  private synchronized void stopAwaiting(Place place) {
-    place.isAwaited = false;
+    places.forEach(it -> it.wait.complete(false));
     dispatch();
   }
 
@@ -337,10 +345,10 @@ final class SlotPool {
     place.slot = slot;
     place.jobsOfSlot = 0;
     place.isBeingReplaced = false;
-    place.isAwaited = false;
     obstacle = rules.importing();
     var _ = slot.ended.thenRun(() -> replace(place, slot));
     var _ = slot.spoiled.thenRun(() -> renew(place, slot));
+    place.wait.complete(true);
   }
 
   private synchronized void replace(Place place, Slot old) {
@@ -361,7 +369,7 @@ final class SlotPool {
         succeed(place, old, starter.start(place.seat));
       } catch (IOException failed) {
         obstacle = String.valueOf(failed.getMessage()).replaceFirst("\\.$", "");
-        stopAwaiting(place);
+        place.wait.complete(false);
         if (!pause(place, old, failed, next.delay())) {
           return;
         }

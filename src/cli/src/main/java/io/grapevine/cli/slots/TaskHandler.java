@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The work type of one task, whose jobs run in a {@link SlotPool}. */
@@ -37,15 +38,22 @@ final class TaskHandler implements ReadinessReporter {
   private final DeclaredOptions options;
   private final SlotPool pool;
   private final WorkerOutput output;
+  private final Function<WorkContext, String> submitters;
   private final String schemaVersion;
   private final Readiness ready;
 
-  TaskHandler(TaskDescription task, SlotPool pool, WorkerOutput output) throws IOException {
+  TaskHandler(
+      TaskDescription task,
+      SlotPool pool,
+      WorkerOutput output,
+      Function<WorkContext, String> submitters)
+      throws IOException {
     this.task = task;
     this.type = new WorkType(task.name());
     this.options = task.declared();
     this.pool = pool;
     this.output = output;
+    this.submitters = submitters;
     this.schemaVersion = Failure.schemaVersion(task.payloadSchema());
     this.ready =
         new Readiness(Attributes.of(Map.of(Failure.SCHEMA_ATTRIBUTE, schemaVersion)))
@@ -104,7 +112,7 @@ final class TaskHandler implements ReadinessReporter {
 
   @Override
   public WorkResult run(WorkContext context) throws InterruptedException {
-    SlotJob job = new SlotJob(task, context, output);
+    SlotJob job = new SlotJob(task, context, submitters.apply(context), output);
     pool.submit(job);
     long began = System.nanoTime();
     try {

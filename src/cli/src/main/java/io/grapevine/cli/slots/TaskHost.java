@@ -4,9 +4,12 @@ import static java.util.Objects.requireNonNull;
 
 import io.grapevine.cli.slots.LoadFailedException.Remedy;
 import io.grapevine.cli.slots.Slot.Seat;
+import io.grapevine.job.Client;
 import io.grapevine.job.data.Bytes;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.os.NvidiaGpus;
 import io.grapevine.work.SlotTasks;
+import io.grapevine.work.WorkContext;
 import io.grapevine.work.WorkHandler;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -15,6 +18,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +36,7 @@ public final class TaskHost {
   private final int concurrency;
   private final int maxJobs;
   private final WorkerOutput output;
+  private volatile Function<PeerId, String> deployments = PeerId::toString;
 
   private final Set<Slot> alive = new HashSet<>();
   private List<SlotPool> pools = List.of();
@@ -158,10 +163,15 @@ public final class TaskHost {
       var rules = new SlotPool.Rules(any.jobsForEachSlot(), any.jobsPerSlot(), maxJobs, importing);
       pools.add(new SlotPool(group.seats(), slots::next, rules, this::replacement, output));
       for (TaskDescription task : group.tasks()) {
-        handlers.add(new TaskHandler(task, pools.getLast(), output));
+        handlers.add(new TaskHandler(task, pools.getLast(), output, this::submitterOf));
       }
     }
-    return new SlotTasks(handlers, loaded.plan().heldGpus());
+    return new SlotTasks(handlers, loaded.plan().heldGpus(), known -> deployments = known);
+  }
+
+  /** A client's name is unique only within its deployment. */
+  private String submitterOf(WorkContext job) {
+    return deployments.apply(job.requester()) + " " + job.submitter().map(Client::name).orElse("");
   }
 
   private Slot replacement(Seat seat) throws IOException {
