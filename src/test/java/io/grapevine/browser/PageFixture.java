@@ -34,6 +34,7 @@ import io.grapevine.network.membership.MembershipFile;
 import io.grapevine.service.GrapevineService;
 import io.grapevine.starter.Peer;
 import io.grapevine.testing.Browser;
+import io.grapevine.testing.Intakes;
 import io.grapevine.testing.JobSamples;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -156,7 +157,7 @@ public abstract class PageFixture {
         new Outcome(id, spec.type(), JobStatus.SUCCEEDED, peer.peerId(), worker, 1, null, receipt);
     JobStore store = peer.store();
     return CompletableFuture.allOf(
-            store.admit(new JobEvent.Submitted(id, at, spec, peer.peerId()), null, null),
+            Intakes.admit(store, new JobEvent.Submitted(id, at, spec, peer.peerId()), null, null),
             store.append(new JobEvent.Concluded(id, at.plusSeconds(1), outcome), result))
         .thenApply(_ -> id);
   }

@@ -22,6 +22,7 @@ import io.grapevine.storage.sql.TestPostgres;
 import io.grapevine.testing.Deployment;
 import io.grapevine.testing.Deployment.Events;
 import io.grapevine.testing.FakeCoordinationService.Peers;
+import io.grapevine.testing.Intakes;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.WebhookReceiver;
 import java.io.IOException;
@@ -409,7 +410,7 @@ class PostgresReplicasIT {
     SqlJobStore jobStore;
     try (Database store = Database.open(DatabaseConfig.of(database))) {
       jobStore = JobStores.open(store, dead, config, InstantSource.system());
-      jobStore.admit(new JobEvent.Submitted(id, now, spec, dead), null, null).join();
+      Intakes.admit(jobStore, new JobEvent.Submitted(id, now, spec, dead), null, null).join();
     }
     jobStore.close(); // Without its database, it only ends its threads.
     return "jobs/" + id;

@@ -102,6 +102,13 @@ final class Safety {
     written(requester, entry);
   }
 
+  /** A slow commit may outlast a new job's timeout, and its award then never leaves. */
+  void writtenAtAdmission(SimulatedPeer requester, JobEvent.Submitted entry, JobEvent award) {
+    resumed(requester, List.of(entry), true);
+    recorded(observed(entry.job()), award);
+    written(requester, award);
+  }
+
   /** An entry can be read from now on, whatever happens to the requester. */
   void written(SimulatedPeer requester, JobEvent event) {
     ObservedJob watched = observed(event.job());
@@ -246,7 +253,7 @@ final class Safety {
     }
     for (SchedulerEffect effect : effects) {
       // The scheduler resumes a claimed job from its history before the award.
-      if (event instanceof SchedulerEvent.Claimed
+      if ((event instanceof SchedulerEvent.Claimed || event instanceof SchedulerEvent.Admitted)
           && effect instanceof SchedulerEffect.Notify(JobEvent.Awarded award)) {
         recorded(observed(award.job()), award);
       }
@@ -288,11 +295,6 @@ final class Safety {
 
   private void step(SimulatedPeer requester, SchedulerEffect effect) {
     switch (effect) {
-      case SchedulerEffect.Write(long _, JobEvent.Submitted entry, var _) -> {
-        if (!jobs.containsKey(entry.job())) {
-          submitted(requester, entry.spec());
-        }
-      }
       // This entry is in the history that comes with the effect Resumed.
       case SchedulerEffect.Write(long _, JobEvent.Claimed _, var _) -> {}
       case SchedulerEffect.GiveBack(long _, JobId job, Duration _) ->

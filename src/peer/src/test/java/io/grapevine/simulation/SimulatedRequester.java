@@ -16,16 +16,13 @@ import io.grapevine.scheduler.queue.Lanes;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.WorkerEvent;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.Set;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /** The production scheduler of one peer, on a simulated store and network. */
 final class SimulatedRequester {
@@ -150,36 +147,16 @@ final class SimulatedRequester {
   private void carryOut(SchedulerEvent event, List<SchedulerEffect> effects) {
     safety.schedulerStepped(peer, event, effects);
     effects.forEach(effect -> peer.log(() -> "  " + effect));
-    Queue<SchedulerEffect> rest = new ArrayDeque<>(effects);
-    while (!rest.isEmpty()) {
-      SchedulerEffect effect = rest.remove();
-      if (effect instanceof SchedulerEffect.Write write
-          && write.event() instanceof JobEvent.Submitted entry) {
-        SchedulerEffect.Write award = pollWrite(rest, entry.job());
-        Safety.require(
-            award == null
-                || (award.event() instanceof JobEvent.Awarded
-                    && pollWrite(rest, entry.job()) == null),
-            "only an award is written together with a submission",
-            effects);
-        store.write(peer, write, award);
-      } else {
-        carryOut(effect);
-      }
-    }
-  }
-
-  private static SchedulerEffect.@Nullable Write pollWrite(
-      Queue<SchedulerEffect> effects, JobId job) {
-    return effects.peek() instanceof SchedulerEffect.Write next && next.event().job().equals(job)
-        ? (SchedulerEffect.Write) effects.remove()
-        : null;
+    effects.forEach(this::carryOut);
   }
 
   private void carryOut(SchedulerEffect effect) {
     switch (effect) {
-      case SchedulerEffect.Write write -> store.write(peer, write, null);
-      case SchedulerEffect.Enqueue _, SchedulerEffect.GiveBack _ -> store.write(peer, effect, null);
+      case SchedulerEffect.Write _, SchedulerEffect.Enqueue _, SchedulerEffect.GiveBack _ ->
+          store.write(peer, effect);
+      case SchedulerEffect.Admit(JobId job, var claim) ->
+          store.admit(
+              peer, new JobEvent.Submitted(job, peer.clock(), claim.sample(), peer.id()), claim);
       case SchedulerEffect.Claim claim -> store.claim(peer, claim);
       case SchedulerEffect.PublishOffer(Offer offer) -> publish(offer);
       case SchedulerEffect.Dial dial -> dial(dial);

@@ -9,6 +9,7 @@ import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.Claimed;
 import io.grapevine.scheduler.SchedulerEvent.Recovered;
+import io.grapevine.testing.Intakes;
 import io.grapevine.testing.StoredLanes;
 import java.time.Duration;
 import java.time.Instant;
@@ -20,7 +21,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -81,15 +84,8 @@ final class SimulatedStore {
    */
   private final Map<SimulatedPeer, Integer> epochs = new LinkedHashMap<>();
 
-  /**
-   * An effect that changes one job, and the award that is stored atomically with it if it is a
-   * submission.
-   */
-  private record Write(
-      SimulatedPeer writer,
-      int epoch,
-      SchedulerEffect effect,
-      SchedulerEffect.@Nullable Write award) {
+  /** An effect that changes one job. */
+  private record Write(SimulatedPeer writer, int epoch, SchedulerEffect effect) {
     JobId job() {
       return switch (effect) {
         case SchedulerEffect.Write write -> write.event().job();
@@ -104,9 +100,7 @@ final class SimulatedStore {
     }
 
     boolean isNew() {
-      return effect instanceof SchedulerEffect.Enqueue
-          || (effect instanceof SchedulerEffect.Write write
-              && write.event() instanceof JobEvent.Submitted);
+      return effect instanceof SchedulerEffect.Enqueue;
     }
 
     /** What the scheduler hears. Of a job that it has not claimed, it hears only a success. */
@@ -120,11 +114,7 @@ final class SimulatedStore {
           effect instanceof SchedulerEffect.Write write
               ? write.write()
               : ((SchedulerEffect.GiveBack) effect).write();
-      SchedulerEvent first =
-          verdict == Verdict.DUPLICATE
-              ? new SchedulerEvent.Duplicate(job())
-              : answer(verdict, number);
-      return award == null ? List.of(first) : List.of(first, answer(verdict, award.write()));
+      return List.of(answer(verdict, number));
     }
 
     private SchedulerEvent answer(Verdict verdict, long number) {
@@ -178,8 +168,8 @@ final class SimulatedStore {
     frozenUntil = Instant.MIN;
   }
 
-  void write(SimulatedPeer writer, SchedulerEffect effect, SchedulerEffect.@Nullable Write award) {
-    unwritten.add(new Write(writer, epochs.getOrDefault(writer, 0), effect, award));
+  void write(SimulatedPeer writer, SchedulerEffect effect) {
+    unwritten.add(new Write(writer, epochs.getOrDefault(writer, 0), effect));
     if (!committing) {
       committing = true;
       afterFreeze(world.upTo(world.faults().commitMillis()), this::commit);
@@ -374,25 +364,17 @@ final class SimulatedStore {
   private void store(Write write) {
     switch (write.effect()) {
       case SchedulerEffect.Enqueue(var entry) -> {
-        kept.admit(entry, null, null).join();
+        Intakes.admit(kept, entry, null, null).join();
         safety.written(write.writer(), entry);
         addToLane(write.job(), Duration.ZERO);
       }
       case SchedulerEffect.GiveBack back -> addToLane(back.job(), back.backoff());
       default -> append(write.writer(), (SchedulerEffect.Write) write.effect());
     }
-    if (write.award() != null) {
-      append(write.writer(), write.award());
-    }
   }
 
   private void append(SimulatedPeer writer, SchedulerEffect.Write entry) {
-    if (entry.event() instanceof JobEvent.Submitted submitted) {
-      kept.admit(submitted, null, null).join();
-      owners.put(submitted.job(), writer);
-    } else {
-      kept.append(entry.event(), entry.result()).join();
-    }
+    kept.append(entry.event(), entry.result()).join();
     safety.written(writer, entry.event());
   }
 
@@ -441,6 +423,19 @@ final class SimulatedStore {
 
   /** Commits a claim and answers it a little later. Its requester may fail at any point. */
   void claim(SimulatedPeer requester, SchedulerEffect.Claim claim) {
+    claim(requester, () -> commitClaim(requester, claim, null), answer -> answer);
+  }
+
+  /** Like {@link #claim}, with the faults of a claim and those of a submission. */
+  void admit(SimulatedPeer requester, JobEvent.Submitted entry, SchedulerEffect.Claim claim) {
+    claim(
+        requester,
+        () -> commitClaim(requester, claim, entry),
+        answer -> new SchedulerEvent.Admitted(claim, answer));
+  }
+
+  private void claim(
+      SimulatedPeer requester, Supplier<Claimed> commit, Function<Claimed, SchedulerEvent> event) {
     int life = requester.life();
     afterFreeze(
         world.upTo(world.faults().commitMillis() / 2),
@@ -448,8 +443,8 @@ final class SimulatedStore {
           if (requester.life() != life) {
             return;
           }
-          Claimed answer = commitClaim(requester, claim);
-          claimAnswers.add(() -> deliver(requester, life, answer));
+          Claimed answer = commit.get();
+          claimAnswers.add(() -> deliver(requester, life, answer, event.apply(answer)));
           world.after(world.upTo(world.faults().commitMillis() / 2), this::answerClaims);
           if (!answer.jobs().isEmpty()) {
             beforeAnswer.accept(requester);
@@ -457,21 +452,45 @@ final class SimulatedStore {
         });
   }
 
-  private Claimed commitClaim(SimulatedPeer requester, SchedulerEffect.Claim claim) {
+  private Claimed insert(
+      SimulatedPeer requester,
+      JobEvent.Submitted entry,
+      SchedulerEffect.Claim claim,
+      boolean isLimited) {
+    Intakes.admit(kept, entry, null, null).join();
+    safety.written(requester, entry);
+    if (isLimited) {
+      addToLane(entry.job(), Duration.ZERO);
+      return new Claimed(claim.lane(), List.of(), Claimed.Rest.LIMITED);
+    }
+    for (JobEvent award : claim.historyOf(entry).stream().skip(1).toList()) {
+      safety.writtenAtAdmission(requester, entry, award);
+      kept.append(award, null).join();
+    }
+    return StoredLanes.admitted(claim, kept.history(entry.job())).answer();
+  }
+
+  private Claimed commitClaim(
+      SimulatedPeer requester, SchedulerEffect.Claim claim, JobEvent.@Nullable Submitted added) {
     Claimed failure = new Claimed(claim.lane(), List.of(), Claimed.Rest.UNKNOWN);
     if (fenced.contains(requester) || world.chance(world.faults().storeFailure())) {
       safety.claimFaults().add(ClaimFault.ROLLED_BACK);
       return failure;
     }
+    if (added != null && world.chance(world.faults().duplicate() / 10)) {
+      return failure; // Another submission had the same idempotency key.
+    }
     boolean isLimited = claim.awards() && world.chance(world.faults().storeFailure());
     Claimed answer =
-        lanes.claim(
-            isLimited ? shortened(claim) : claim,
-            clock(),
-            entry -> {
-              safety.writtenInClaim(requester, kept.history(entry.job()), entry);
-              kept.append(entry, null).join();
-            });
+        added != null
+            ? insert(requester, added, claim, isLimited)
+            : lanes.claim(
+                isLimited ? shortened(claim) : claim,
+                clock(),
+                entry -> {
+                  safety.writtenInClaim(requester, kept.history(entry.job()), entry);
+                  kept.append(entry, null).join();
+                });
     for (Recovered job : answer.jobs()) {
       own(requester, idOf(job));
       undelivered.put(idOf(job), job);
@@ -513,7 +532,7 @@ final class SimulatedStore {
     }
   }
 
-  private void deliver(SimulatedPeer requester, int life, Claimed answer) {
+  private void deliver(SimulatedPeer requester, int life, Claimed answer, SchedulerEvent event) {
     answer.jobs().forEach(job -> undelivered.remove(idOf(job), job));
     boolean hasDied = requester.life() != life;
     if (!answer.jobs().isEmpty() && (hasDied || fenced.contains(requester))) {
@@ -524,7 +543,7 @@ final class SimulatedStore {
       liftLimitSoon(requester);
     }
     if (!hasDied) {
-      requester.requester().handle(answer);
+      requester.requester().handle(event);
     }
   }
 

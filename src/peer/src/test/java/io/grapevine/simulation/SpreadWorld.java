@@ -4,6 +4,7 @@ import static io.grapevine.testing.JobSamples.START;
 import static java.util.Objects.requireNonNull;
 
 import io.grapevine.coordination.store.InMemoryJobStore;
+import io.grapevine.coordination.store.NewJob;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
@@ -24,6 +25,7 @@ import io.grapevine.scheduler.Scheduler;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
+import io.grapevine.testing.Intakes;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.Randomised;
 import io.grapevine.testing.Settings;
@@ -232,6 +234,11 @@ final class SpreadWorld {
       switch (effect) {
         case SchedulerEffect.Write write -> inCommit(() -> write(write));
         case SchedulerEffect.Enqueue(var entry) -> inCommit(() -> enqueue(entry));
+        case SchedulerEffect.Admit(JobId job, var claim) -> {
+          NewJob added = new NewJob(new JobEvent.Submitted(job, now, claim.sample(), id), null);
+          inCommit(
+              () -> handle(new SchedulerEvent.Admitted(claim, store.add(added, claim).join())));
+        }
         case SchedulerEffect.GiveBack back -> inCommit(() -> giveBack(back));
         case SchedulerEffect.Claim claim ->
             inCommit(
@@ -301,16 +308,12 @@ final class SpreadWorld {
     }
 
     private void write(SchedulerEffect.Write write) {
-      if (write.event() instanceof JobEvent.Submitted entry) {
-        store.admit(entry, null, null).join();
-      } else {
-        store.append(write.event(), write.result()).join();
-      }
+      store.append(write.event(), write.result()).join();
       handle(new SchedulerEvent.Stored(write.event().job(), write.write()));
     }
 
     private void enqueue(JobEvent.Submitted entry) {
-      store.admit(entry, null, null).join();
+      Intakes.admit(store, entry, null, null).join();
       stored.add(entry.job(), now);
       handle(new SchedulerEvent.Enqueued(entry.spec()));
     }

@@ -28,6 +28,7 @@ import io.grapevine.scheduler.Matching.Choice;
 import io.grapevine.scheduler.queue.FairQueue;
 import io.grapevine.scheduler.queue.JobQueue;
 import io.grapevine.scheduler.queue.KindQueue;
+import io.grapevine.scheduler.queue.Lanes;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -570,13 +571,22 @@ final class Dispatcher {
   }
 
   /**
-   * Returns a grant for a new job if a slot is available and no other job competes for that slot or
-   * for a rate limit.
+   * Returns the claim for a new job, if a slot is available and no other job competes for that slot
+   * or for a rate limit. Otherwise returns null.
    */
-  Optional<Grant> grantIfAlone(JobSpec job, Instant now) {
+  SchedulerEffect.@Nullable Claim claimIfAlone(JobSpec job, Instant now) {
     boolean isAlone =
-        waiting(job) == 0 && !startBudgets.of(job).hasRateLimit() && !backlog.hasJobsAhead(job);
-    return isAlone ? grantOutOfTurn(() -> job, now) : Optional.empty();
+        waiting(job) == 0
+            && !startBudgets.of(job).hasRateLimit()
+            && !backlog.hasJobsAhead(job)
+            && !registry(Kind.of(job)).throttle().isAnyLimited(now);
+    Grant grant = isAlone ? grantOutOfTurn(() -> job, now).orElse(null) : null;
+    if (grant == null) {
+      return null;
+    }
+    startBudgets.started(job, 1);
+    return new SchedulerEffect.Claim(
+        Lanes.of(job), self, job, List.of(grant), true, Long.MAX_VALUE);
   }
 
   /**

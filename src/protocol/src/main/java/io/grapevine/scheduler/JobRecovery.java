@@ -37,10 +37,7 @@ final class JobRecovery {
 
   /** The reason why a job awaits recovery. */
   enum Reason {
-    /**
-     * An entry or the submission may not have been stored, or the job may belong to another
-     * requester.
-     */
+    /** An entry may not have been stored, or the job may belong to another requester. */
     SUSPENDED,
     /** The store rejected the job's latest award because of the queue's rules. */
     REFUSED,

@@ -18,6 +18,7 @@ import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.scheduler.queue.Lanes;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -31,10 +32,9 @@ import org.jspecify.annotations.Nullable;
 public sealed interface SchedulerEffect {
 
   /**
-   * Add an entry to the history of a job; answered by {@link SchedulerEvent.Stored}, {@link
-   * SchedulerEvent.StoreFailed} or, for a submission, {@link SchedulerEvent.Duplicate}. Entries of
-   * one job are written in the order of their numbers. Consecutive writes should share a
-   * transaction.
+   * Add an entry to the history of a job; answered by {@link SchedulerEvent.Stored} or {@link
+   * SchedulerEvent.StoreFailed}. Entries of one job are written in the order of their numbers.
+   * Consecutive writes should share a transaction.
    *
    * @param write the sequence number of the write, counted from 1 across all jobs
    * @param result the job's result, which comes with the entry that concludes a job
@@ -46,6 +46,12 @@ public sealed interface SchedulerEffect {
    * answer is {@link SchedulerEvent.Enqueued}.
    */
   record Enqueue(JobEvent.Submitted entry) implements SchedulerEffect {}
+
+  /**
+   * Store a new job within a claim of one grant, because a slot is ready for it. It is answered by
+   * {@link SchedulerEvent.Admitted}.
+   */
+  record Admit(JobId job, Claim claim) implements SchedulerEffect {}
 
   /**
    * Claim the first jobs of a lane, one for each grant, and store their {@linkplain #award awards}
@@ -73,19 +79,27 @@ public sealed interface SchedulerEffect {
      *     order
      */
     public List<JobEvent> award(int place, SchedulerEvent.Recovered stored) {
-      Grant grant = grants.get(place);
       Job job = Job.of(stored.history());
       Duration timeLeft = Objects.requireNonNull(stored.timeLeft());
       boolean isFresh = job.attempts().isEmpty() && stored.cancellation() == null;
-      if (!awards || !isFresh || !timeLeft.isPositive() || !suits(grant, job.spec())) {
+      if (!awards || !isFresh || !timeLeft.isPositive() || !suits(grants.get(place), job.spec())) {
         return List.of();
       }
+      Grant grant = grants.get(place);
       Instant at = max(grant.at(), stored.history().getLast().at());
       JobEvent award = grant.award(new AttemptId(job.id(), 1), at);
       Instant dueAt = at.plus(timeLeft).minus(job.spec().timeout());
       return job.isQueuedAt(requester)
           ? List.of(award)
           : List.of(new JobEvent.Claimed(job.id(), at, requester, dueAt), award);
+    }
+
+    /** Returns the history with which a new job is inserted within this claim. */
+    public List<JobEvent> historyOf(JobEvent.Submitted entry) {
+      List<JobEvent> history = new ArrayList<>(List.of(entry));
+      history.addAll(
+          award(0, new SchedulerEvent.Recovered(List.of(entry), null, entry.spec().timeout())));
+      return history;
     }
 
     /** Whether {@link Matching} would have made the same choice for this job as for the sample. */
@@ -177,8 +191,8 @@ public sealed interface SchedulerEffect {
    */
   record Publish(Outcome outcome) implements ToNetwork {}
 
-  /** A submission was rejected, and nothing was written for it. */
-  record Rejected(JobId job, Rejection reason) implements SchedulerEffect {}
+  /** Refuse a new job, because too many writes are pending, or the store accepts none. */
+  record Rejected(JobId job) implements SchedulerEffect {}
 
   /** A history entry was dropped, because too many writes are pending. */
   record EntryDropped(JobEvent event) implements SchedulerEffect {}
@@ -199,12 +213,4 @@ public sealed interface SchedulerEffect {
    * requester.
    */
   record ReadHistories(Set<JobId> jobs) implements SchedulerEffect {}
-
-  /** Why a submission is not accepted. */
-  enum Rejection {
-    /** The peer is shutting down. */
-    STOPPING,
-    /** Too many writes are pending, or the store is not accepting writes. */
-    STORE_UNAVAILABLE
-  }
 }

@@ -98,6 +98,10 @@ final class Throttle {
     return report != null && now.isBefore(report.until());
   }
 
+  boolean isAnyLimited(Instant now) {
+    return reports.keySet().stream().anyMatch(worker -> isLimited(worker, now));
+  }
+
   /** Returns when the worker may get its next award; {@code Instant.MIN} if it is not throttled. */
   Instant nextAt(PeerId worker) {
     Report report = reports.get(worker);

@@ -363,6 +363,11 @@ final class SchedulerFixture {
         store(entry.spec());
         events.add(new SchedulerEvent.Enqueued(entry.spec()));
       }
+      case SchedulerEffect.Admit(JobId job, SchedulerEffect.Claim claim) -> {
+        var entry = new JobEvent.Submitted(job, now, claim.sample(), SELF);
+        store.put(job, claim.historyOf(entry));
+        events.add(StoredLanes.admitted(claim, claim.historyOf(entry)));
+      }
       case SchedulerEffect.GiveBack(long write, JobId job, Duration pause) -> {
         addToLane(job, pause);
         events.add(new SchedulerEvent.Stored(job, write));

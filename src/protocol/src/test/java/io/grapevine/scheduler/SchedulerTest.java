@@ -27,12 +27,11 @@ import io.grapevine.job.message.Bid;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.job.selection.ScoredBid;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.scheduler.SchedulerEffect.Rejection;
 import io.grapevine.scheduler.queue.JobQueueLimits;
 import io.grapevine.testing.Settings;
+import io.grapevine.testing.StoredLanes;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -290,12 +289,15 @@ class SchedulerTest {
   }
 
   @Test
-  void submissionIsRejectedDuringADrain() {
+  void submissionDuringADrainGetsNoSlot() {
+    fixture.worker(1, 2, SECOND);
+    fixture.submit(9);
+    fixture.run(SECOND.plus(MOMENT));
     fixture.handle(new SchedulerEvent.Drain());
     fixture.submit(1);
-    assertThat(only(fixture.effects, SchedulerEffect.Rejected.class).reason())
-        .isEqualTo(Rejection.STOPPING);
-    assertThat(fixture.store).isEmpty();
+    fixture.run(SECOND);
+    assertThat(fixture.awards).containsExactly("9 at 1");
+    assertThat(fixture.stored.has(job(1))).isTrue();
   }
 
   @Test
@@ -304,8 +306,7 @@ class SchedulerTest {
     fixture.handle(new SchedulerEvent.OwnershipLost());
     fixture.submit(1);
     fixture.run(MOMENT);
-    assertThat(only(fixture.effects, SchedulerEffect.Rejected.class).reason())
-        .isEqualTo(Rejection.STORE_UNAVAILABLE);
+    assertThat(only(fixture.effects, SchedulerEffect.Rejected.class).job()).isEqualTo(job(1));
     assertThat(fixture.awards).isEmpty();
   }
 
@@ -383,14 +384,14 @@ class SchedulerTest {
   // Store
 
   @Test
-  void loneJobIsWrittenWithItsAwardAndLeavesWhenBothAreDurable() {
-    List<SchedulerEffect.Write> writes = submitBesideAFreeSlot();
-    assertThat(writes)
-        .extracting(SchedulerEffect.Write::event)
+  void loneJobIsStoredWithinAClaimAndLeavesWhenThatIsDurable() {
+    SchedulerEffect.Claim claim = submitBesideAFreeSlot();
+    assertThat(claim.historyOf(loneJob()))
         .hasExactlyElementsOfTypes(JobEvent.Submitted.class, JobEvent.Awarded.class);
-    fixture.handle(new SchedulerEvent.Stored(job(1), writes.getFirst().write()));
     assertThat(fixture.effects).doesNotHaveAnyElementsOfTypes(SchedulerEffect.AttemptEffect.class);
-    fixture.handle(new SchedulerEvent.Stored(job(1), writes.getLast().write()));
+    assertThat(fixture.scheduler.load().unfinished()).isOne();
+
+    fixture.handle(StoredLanes.admitted(claim, claim.historyOf(loneJob())));
     assertThat(fixture.effects)
         .filteredOn(SchedulerEffect.AttemptEffect.class::isInstance)
         .hasExactlyElementsOfTypes(SchedulerEffect.Dial.class, SchedulerEffect.SendPayload.class);
@@ -398,10 +399,23 @@ class SchedulerTest {
 
   @Test
   void loneJobThatIsNotStoredLeavesItsSlotToTheNextOne() {
-    submitBesideAFreeSlot()
-        .forEach(write -> fixture.handle(new SchedulerEvent.StoreFailed(job(1), write.write())));
+    answerWithoutAJob(submitBesideAFreeSlot(), SchedulerEvent.Claimed.Rest.UNKNOWN);
+    assertThat(fixture.scheduler.load().unfinished()).isZero();
     fixture.submit(2);
     assertThat(fixture.awards).containsExactly("9 at 1", "2 at 1");
+  }
+
+  @Test
+  void loneJobOfAQueueThatWasJustPausedWaitsInItsLane() {
+    SchedulerEffect.Claim claim = submitBesideAFreeSlot();
+    fixture.store(claim.sample());
+    answerWithoutAJob(claim, SchedulerEvent.Claimed.Rest.LIMITED);
+    fixture.run(SECOND);
+    assertThat(fixture.awards).containsExactly("9 at 1");
+
+    fixture.handle(new SchedulerEvent.QueuesSeen(Map.of()));
+    fixture.run(SECOND.multipliedBy(3));
+    assertThat(fixture.outcome(1).orElseThrow().status()).isEqualTo(JobStatus.SUCCEEDED);
   }
 
   @Test
@@ -448,12 +462,10 @@ class SchedulerTest {
 
   @Test
   void cancelledJobEndsIfItsSubmissionOnlySeemedToFail() {
-    List<SchedulerEffect.Write> writes = submitBesideAFreeSlot();
-    JobEvent entry = writes.getFirst().event();
-    writes.forEach(write -> fixture.handle(new SchedulerEvent.StoreFailed(job(1), write.write())));
-    fixture.handle(new SchedulerEvent.CancelRequested(job(1), "changed my mind"));
-    Map<JobId, List<JobEvent>> store = Map.of(job(1), List.of(entry));
-    fixture.handle(new SchedulerEvent.HistoriesRead(historiesToRead(), store));
+    SchedulerEffect.Claim claim = submitBesideAFreeSlot();
+    answerWithoutAJob(claim, SchedulerEvent.Claimed.Rest.UNKNOWN);
+    var cancellation = new SchedulerEvent.CancelRequested(job(1), "changed my mind");
+    fixture.handle(new SchedulerEvent.Recovered(claim.historyOf(loneJob()), cancellation, null));
     assertThat(fixture.outcome(1).orElseThrow().status()).isEqualTo(JobStatus.CANCELLED);
   }
 
@@ -500,22 +512,17 @@ class SchedulerTest {
   }
 
   @Test
-  void duplicateSubmissionNeverRunsAndLeavesItsSlotToTheNextJob() {
-    long award = submitBesideAFreeSlot().getLast().write();
-    fixture.handle(new SchedulerEvent.Duplicate(job(1)));
-    assertThat(fixture.scheduler.load().unfinished()).isZero();
-    fixture.submit(2);
-    assertThat(fixture.awards).containsExactly("9 at 1", "2 at 1");
-    fixture.handle(new SchedulerEvent.StoreFailed(job(1), award));
-    assertThat(fixture.scheduler.load().unwritten()).isZero();
-  }
-
-  @Test
   void awardThatTheStoreRefusesIsMadeAgainOnlyWhenTheQueueAllowsIt() {
-    List<SchedulerEffect.Write> writes = submitBesideAFreeSlot();
-    fixture.store.put(job(1), new ArrayList<>(List.of(writes.getFirst().event())));
-    fixture.handle(new SchedulerEvent.Stored(job(1), writes.getFirst().write()));
-    fixture.handle(new SchedulerEvent.AwardRefused(job(1), writes.getLast().write()));
+    fixture.worker(1, 1, Duration.ofMillis(50));
+    fixture.submit(9);
+    fixture.run(Duration.ofMillis(100));
+    fixture.store(loneJob().spec());
+    for (SchedulerEffect effect :
+        fixture.scheduler.handle(fixture.stored.claim(job(1), fixture.now), fixture.now)) {
+      if (effect instanceof SchedulerEffect.Write award) {
+        fixture.handle(new SchedulerEvent.AwardRefused(job(1), award.write()));
+      }
+    }
     assertThat(fixture.scheduler.load().active()).isZero();
     readHistories();
     fixture.run(SECOND);
@@ -668,20 +675,26 @@ class SchedulerTest {
     fixture.handle(new SchedulerEvent.HistoriesRead(historiesToRead(), fixture.store));
   }
 
-  /** Submits job 1 when job 9 has left a slot, and returns its writes without answering them. */
-  private List<SchedulerEffect.Write> submitBesideAFreeSlot() {
+  /** Returns the claim of job 1, which is not answered yet. */
+  private SchedulerEffect.Claim submitBesideAFreeSlot() {
     fixture.worker(1, 1, Duration.ofMillis(50));
     fixture.submit(9);
     fixture.run(Duration.ofMillis(100));
-    JobSpec spec = spec(1, 3, Delivery.AT_LEAST_ONCE);
-    var entry = new JobEvent.Submitted(job(1), fixture.now, spec, SchedulerFixture.SELF);
     fixture.effects.clear();
     fixture.effects.addAll(
-        fixture.scheduler.handle(new SchedulerEvent.Submitted(entry), fixture.now));
-    return fixture.effects.stream()
-        .filter(SchedulerEffect.Write.class::isInstance)
-        .map(SchedulerEffect.Write.class::cast)
-        .toList();
+        fixture.scheduler.handle(new SchedulerEvent.Submitted(loneJob()), fixture.now));
+    return only(fixture.effects, SchedulerEffect.Admit.class).claim();
+  }
+
+  private JobEvent.Submitted loneJob() {
+    return new JobEvent.Submitted(
+        job(1), fixture.now, spec(1, 3, Delivery.AT_LEAST_ONCE), SchedulerFixture.SELF);
+  }
+
+  private void answerWithoutAJob(SchedulerEffect.Claim claim, SchedulerEvent.Claimed.Rest rest) {
+    fixture.handle(
+        new SchedulerEvent.Admitted(
+            claim, new SchedulerEvent.Claimed(claim.lane(), List.of(), rest)));
   }
 
   /** Handles an event whose writes all fail. */

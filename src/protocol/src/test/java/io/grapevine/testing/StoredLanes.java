@@ -6,6 +6,7 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.WaitReason;
 import io.grapevine.scheduler.SchedulerEffect;
+import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
 import io.grapevine.scheduler.SchedulerEvent.Claimed;
 import io.grapevine.scheduler.SchedulerEvent.LanesSeen;
@@ -119,6 +120,13 @@ public final class StoredLanes {
     }
     return new Claimed(
         claim.lane(), jobs, due.size() > wanted ? Claimed.Rest.MORE : Claimed.Rest.NONE);
+  }
+
+  /** The answer for a new job that was stored within its claim. */
+  public static SchedulerEvent.Admitted admitted(
+      SchedulerEffect.Claim claim, List<JobEvent> history) {
+    return new SchedulerEvent.Admitted(
+        claim, new Claimed(claim.lane(), List.of(new Recovered(history)), Claimed.Rest.NONE));
   }
 
   /** Claims one job, whatever it waits for. */

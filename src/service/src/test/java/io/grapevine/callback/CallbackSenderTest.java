@@ -20,6 +20,7 @@ import io.grapevine.storage.jobs.SqlJobStore;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.TestSql;
+import io.grapevine.testing.Intakes;
 import io.grapevine.testing.RawServer;
 import io.grapevine.testing.WebhookReceiver;
 import io.grapevine.work.http.AllowedTarget;
@@ -85,7 +86,7 @@ class CallbackSenderTest {
   @Test
   void callbackIsSignedAndCarriesTheOutcomeButNoResult() {
     var submission = withCallback(submitted(1, Map.of("order", "ö7")), receiver.url());
-    store.admit(submission, null, null).join();
+    Intakes.admit(store, submission, null, null).join();
     assertThat(status(1)).isEqualTo(CallbackStatus.WAITING);
     for (JobEvent event : StoredJobs.success(1, content("confidential"))) {
       store
@@ -109,7 +110,7 @@ class CallbackSenderTest {
 
   @Test
   void jobWithoutACallbackLeavesNothingInTheOutbox() {
-    store.admit(submitted(1), null, null).join();
+    Intakes.admit(store, submitted(1), null, null).join();
     store.append(refused(1), null).join();
 
     assertThat(storageOf(store).callbacks().pendingByClient()).isEmpty();
@@ -379,7 +380,7 @@ class CallbackSenderTest {
   }
 
   private CompletableFuture<Void> finishLater(int number, String url) {
-    var _ = store.admit(withCallback(submitted(number), url), null, null);
+    var _ = Intakes.admit(store, withCallback(submitted(number), url), null, null);
     return store.append(refused(number), null);
   }
 

@@ -134,13 +134,18 @@ class EmbeddedConfiguration {
       return new WithoutDatabase(peer.coordination());
     }
     if (defaults.isStoreInApplicationDatabase()) {
-      return new DirectInsertion(dataSource, peer.coordination(), peer.store());
+      return new DirectInsertion(dataSource, peer.coordination(), peer.backend().intake());
     }
 
     String storeId = persistence.network().storeId();
     var table = new OutboxTable(dataSource, storeId);
     return new TransactionalOutbox(
-        dataSource, table, properties, peer.coordination(), peer.store());
+        dataSource,
+        table,
+        properties,
+        peer.coordination(),
+        peer.store(),
+        peer.backend().intake().relay());
   }
 
   @Bean

@@ -3,6 +3,7 @@ package io.grapevine.starter;
 import io.grapevine.coordination.CallbackAdmission;
 import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.coordination.peer.Schedules;
+import io.grapevine.coordination.store.JobStore;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.host.Swarm;
@@ -13,7 +14,6 @@ import io.grapevine.network.PeerNetwork;
 import io.grapevine.network.WorkTypeDirectory;
 import io.grapevine.network.ledgersync.LedgerSync;
 import io.grapevine.storage.backend.SqlBackend;
-import io.grapevine.storage.jobs.SqlJobStore;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -49,7 +49,7 @@ public record Peer(
   }
 
   /** The stored jobs. */
-  public SqlJobStore store() {
+  public JobStore store() {
     return backend.jobs();
   }
 

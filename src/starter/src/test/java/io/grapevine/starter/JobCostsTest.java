@@ -10,6 +10,7 @@ import io.grapevine.coordination.BulkSubmission;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.monitoring.JobTracing;
+import io.grapevine.coordination.store.NewJob;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -221,7 +222,11 @@ class JobCostsTest {
     Counter counter = new Counter();
     try (Connection transaction = DriverManager.getConnection(url)) {
       transaction.setAutoCommit(false);
-      var _ = requester.backend().jobs().insertWith(counter.around(transaction), entry, null);
+      var _ =
+          requester
+              .backend()
+              .intake()
+              .add(counter.around(transaction), List.of(new NewJob(entry, null)));
     }
 
     assertThat(counter.take()).containsEntry(Cost.ALL_STATEMENTS, 1L).containsEntry(Cost.ROWS, 2L);

@@ -11,6 +11,7 @@ import io.grapevine.client.JobId;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.peer.PeerCoordination;
+import io.grapevine.coordination.store.NewJob;
 import io.grapevine.job.Concurrency;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
@@ -22,7 +23,7 @@ import io.grapevine.starter.handlers.ClientViews;
 import io.grapevine.starter.transactions.OutboxTable;
 import io.grapevine.storage.jobs.JobRelay;
 import io.grapevine.storage.peers.StoreNetwork;
-import io.grapevine.storage.rows.JobInserts.NewJob;
+import io.grapevine.testing.Intakes;
 import io.grapevine.work.WorkResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -115,7 +116,7 @@ abstract class OutboxContract extends TransactionsContract {
   @Test
   void rowThatWasRelayedDoesNotRunAgainAfterItsJobWasDeleted() throws Exception {
     JobSpec job = jobForLetter("twice");
-    JobRelay relay = context.getBean(Peer.class).store().relay();
+    JobRelay relay = context.getBean(Peer.class).backend().intake().relay();
     await().until(() -> relay.store(relay.epoch(), newJob(job)).isPresent());
     runAndDelete(job);
 
@@ -128,7 +129,7 @@ abstract class OutboxContract extends TransactionsContract {
   @Test
   void stalledInstanceCannotRelayARowWhoseReceiptIsGone() throws Exception {
     JobSpec job = jobForLetter("stalled");
-    JobRelay stalled = context.getBean(Peer.class).store().relay();
+    JobRelay stalled = context.getBean(Peer.class).backend().intake().relay();
     String epoch = stalled.epoch();
     leaveRow(ownTable(), job);
     runAndDelete(job);
@@ -145,7 +146,7 @@ abstract class OutboxContract extends TransactionsContract {
   void rowOfAStoredJobWithoutAReceiptIsOnlyDeleted() throws Exception {
     JobSpec job = jobForLetter("earlier");
     Peer peer = context.getBean(Peer.class);
-    peer.store().enqueue(peer.coordination().admission().entry(job), null).join();
+    Intakes.enqueue(peer.store(), peer.coordination().admission().entry(job), null).join();
     letter(ClientViews.id(job.id()));
 
     leaveRow(ownTable(), job);
@@ -157,7 +158,7 @@ abstract class OutboxContract extends TransactionsContract {
 
   private List<NewJob> newJob(JobSpec job) {
     PeerCoordination peer = context.getBean(Peer.class).coordination();
-    return List.of(NewJob.unclaimed(peer.admission().entry(job), null));
+    return List.of(new NewJob(peer.admission().entry(job), null));
   }
 
   private void runAndDelete(JobSpec job) throws Exception {
@@ -275,7 +276,7 @@ abstract class OutboxContract extends TransactionsContract {
             .coordination()
             .admission()
             .admitInTransaction(
-                request, _ -> true, (entry, _) -> new Submission.Accepted(Job.submitted(entry)));
+                request, _ -> true, job -> new Submission.Accepted(Job.submitted(job.entry())));
     return ((Submission.Accepted) answer).job().spec();
   }
 

@@ -8,6 +8,7 @@ import io.grapevine.coordination.StoreFault;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.schedule.Schedule;
 import io.grapevine.coordination.store.JobStore;
+import io.grapevine.coordination.store.NewJob;
 import io.grapevine.coordination.tree.ChildPolicy;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
@@ -19,7 +20,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -45,7 +45,7 @@ public final class Admission {
   /** Stores an admitted job, and returns the result for the client. */
   @FunctionalInterface
   public interface Destination {
-    Submission store(JobEvent.Submitted entry, JobRequest.@Nullable Key key);
+    Submission store(NewJob job);
   }
 
   Admission(PeerComponents components) {
@@ -101,7 +101,7 @@ public final class Admission {
       JobRequest.@Nullable Key key,
       Predicate<JobId> isPending,
       Destination destination) {
-    Submission answer = destination.store(entry(jobFor(request)), key);
+    Submission answer = destination.store(new NewJob(entry(jobFor(request)), key));
     return answer instanceof Submission.StorageUnavailable
         ? recheck(List.of(request), isPending).map(BulkSubmission.Refused::reason).orElse(answer)
         : answer;
@@ -136,9 +136,7 @@ public final class Admission {
    *     idempotency keys
    */
   BulkSubmission admitAll(
-      List<JobRequest> requests,
-      BiFunction<List<JobEvent.Submitted>, List<JobRequest.Key>, Optional<BulkSubmission>>
-          destination) {
+      List<JobRequest> requests, Function<List<NewJob>, Optional<BulkSubmission>> destination) {
     List<JobRequest.Key> keys = BulkKeys.of(requests);
     return firstRefusal(requests, rules::check)
         .or(() -> recall(keys, requests))
@@ -148,7 +146,7 @@ public final class Admission {
         .or(
             () ->
                 destination
-                    .apply(requests.stream().map(this::jobFor).map(this::entry).toList(), keys)
+                    .apply(newJobs(requests, keys))
                     .map(
                         answer ->
                             answer instanceof BulkSubmission.Refused refused
@@ -156,7 +154,14 @@ public final class Admission {
                                 ? recheck(requests, _ -> false).orElse(refused)
                                 : answer))
         .or(() -> recall(keys, requests))
-        .orElseGet(() -> refusalOfAll(SchedulerDriver.unavailable(StoreFault.UNAVAILABLE)));
+        .orElseGet(() -> refusalOfAll(Submitter.unavailable(StoreFault.UNAVAILABLE)));
+  }
+
+  private List<NewJob> newJobs(List<JobRequest> requests, List<JobRequest.Key> keys) {
+    return IntStream.range(0, requests.size())
+        .mapToObj(
+            it -> new NewJob(entry(jobFor(requests.get(it))), keys.isEmpty() ? null : keys.get(it)))
+        .toList();
   }
 
   /**
@@ -183,7 +188,7 @@ public final class Admission {
   /** Rejects new jobs while store writes lag by seconds, so that accepted jobs can still finish. */
   private Optional<Submission> overload() {
     return store.isBehind()
-        ? Optional.of(SchedulerDriver.unavailable(StoreFault.SLOW))
+        ? Optional.of(Submitter.unavailable(StoreFault.SLOW))
         : Optional.empty();
   }
 
@@ -225,10 +230,14 @@ public final class Admission {
 
   /** Returns the earlier result for a stored idempotency key, or empty if the key is new. */
   public Optional<Submission> recall(JobRequest.Key key, JobRequest request) {
+    return recall(key, id -> rules.spec(request, id));
+  }
+
+  Optional<Submission> recall(JobRequest.Key key, Function<JobId, JobSpec> request) {
     try {
-      return store.recall(key, id -> rules.spec(request, id));
+      return store.recall(key, request);
     } catch (StoreAccessException unreadable) {
-      return Optional.of(SchedulerDriver.unavailable(unreadable.fault()));
+      return Optional.of(Submitter.unavailable(unreadable.fault()));
     }
   }
 

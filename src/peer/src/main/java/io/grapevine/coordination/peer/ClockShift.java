@@ -31,9 +31,9 @@ record ClockShift(Duration by) {
         : switch (event) {
           case SchedulerEvent.Submitted it -> new SchedulerEvent.Submitted(shift(it.entry()));
           case SchedulerEvent.Recovered it -> shift(it);
-          case SchedulerEvent.Claimed it ->
-              new SchedulerEvent.Claimed(
-                  it.lane(), it.jobs().stream().map(this::shift).toList(), it.rest());
+          case SchedulerEvent.Claimed it -> shift(it);
+          case SchedulerEvent.Admitted it ->
+              new SchedulerEvent.Admitted(shift(it.claim()), shift(it.answer()));
           case SchedulerEvent.HistoriesRead it -> {
             Map<JobId, List<JobEvent>> histories = new LinkedHashMap<>(it.histories());
             histories.replaceAll((_, history) -> shift(history));
@@ -55,16 +55,21 @@ record ClockShift(Duration by) {
       case SchedulerEffect.Notify it -> new SchedulerEffect.Notify(shiftEntry(it.event()));
       case SchedulerEffect.Resumed it ->
           new SchedulerEffect.Resumed(shift(it.history()), it.isClaim());
-      case SchedulerEffect.Claim it ->
-          new SchedulerEffect.Claim(
-              it.lane(),
-              it.requester(),
-              it.sample(),
-              it.grants().stream().map(this::shift).toList(),
-              it.awards(),
-              it.maxPayloadSize());
+      case SchedulerEffect.Claim it -> shift(it);
+      case SchedulerEffect.Admit it -> new SchedulerEffect.Admit(it.job(), shift(it.claim()));
       default -> effect;
     };
+  }
+
+  private SchedulerEffect.Claim shift(SchedulerEffect.Claim it) {
+    List<Grant> grants = it.grants().stream().map(this::shift).toList();
+    return new SchedulerEffect.Claim(
+        it.lane(), it.requester(), it.sample(), grants, it.awards(), it.maxPayloadSize());
+  }
+
+  private SchedulerEvent.Claimed shift(SchedulerEvent.Claimed it) {
+    return new SchedulerEvent.Claimed(
+        it.lane(), it.jobs().stream().map(this::shift).toList(), it.rest());
   }
 
   private SchedulerEvent.Recovered shift(SchedulerEvent.Recovered it) {

@@ -2,13 +2,9 @@ package io.grapevine.coordination.peer;
 
 import static java.util.Objects.requireNonNull;
 
-import io.grapevine.coordination.BulkSubmission;
 import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.JobNetwork;
-import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.StoreFault;
-import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.loop.DeadlineListener;
 import io.grapevine.coordination.loop.EventLoop;
 import io.grapevine.coordination.loop.EventPriority;
@@ -18,7 +14,6 @@ import io.grapevine.coordination.monitoring.CoordinationListener.Dropped;
 import io.grapevine.coordination.store.HistoryWriter;
 import io.grapevine.coordination.store.JobStore;
 import io.grapevine.coordination.tree.ChildPolicy;
-import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
@@ -34,7 +29,6 @@ import io.grapevine.scheduler.SchedulerConfig;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerLoad;
-import io.grapevine.scheduler.queue.JobQueueLimits;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -48,14 +42,10 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -70,12 +60,9 @@ import org.slf4j.LoggerFactory;
  * arrives later as another event. This applies to store writes, and to reads, which each run on a
  * virtual thread.
  *
- * <p>For example, a request thread calls {@link #submit}, which posts {@code Submitted} and blocks
- * on a future. On the loop thread, the scheduler responds with an {@code Enqueue} or a {@code
- * Write}, which this class passes to the store. After the commit, the future completes, so the
- * client gets its 202, and the scheduler receives an event that releases any effects that were
- * waiting for durability. If the scheduler responds with {@code Rejected} instead, the future
- * completes with the reason.
+ * <p>For example, the scheduler returns a {@code Write}, which this class passes to the store.
+ * After the commit, the scheduler receives an event that releases the effects that were waiting for
+ * it.
  *
  * <p>The scheduler is not reentrant. An event raised while effects are executing is queued and
  * handled after the last effect. If an attempt's effect throws, the exception becomes an event that
@@ -91,9 +78,6 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
   /** How long a caller waits for the loop thread to answer a query. */
   private static final long ANSWER_MILLIS = 1_000;
 
-  /** How long a client waits for its job to be written. The write continues after the timeout. */
-  private static final Duration ADMISSION_LIMIT = Duration.ofSeconds(30);
-
   private final Scheduler scheduler;
   private final SchedulerConfig config;
   private final JobStore store;
@@ -108,8 +92,8 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
   private final EventLoop loop;
   private final StallDetector stalls;
 
-  /** Client submissions that have not been passed to the store yet. */
-  private final Map<JobId, Pending> submissions = new ConcurrentHashMap<>();
+  /** The submissions that the scheduler has yet to route. */
+  private final Map<JobId, CompletableFuture<SchedulerEffect>> routes = new ConcurrentHashMap<>();
 
   /**
    * Events raised synchronously by effects. They are handled after all effects of the current
@@ -124,9 +108,6 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
 
   private volatile SchedulerLoad load;
   private volatile boolean isDraining;
-  private volatile boolean refusesJobs;
-
-  private record Pending(JobRequest.@Nullable Key key, CompletableFuture<Submission> answer) {}
 
   SchedulerDriver(
       PeerComponents components,
@@ -187,91 +168,34 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
     }
   }
 
-  /** Submits a job, and blocks until it is stored, is rejected, or the wait times out. */
-  Submission submit(JobEvent.Submitted entry, JobRequest.@Nullable Key key) {
-    CompletableFuture<Submission> answer = new CompletableFuture<>();
-    submissions.put(entry.job(), new Pending(key, answer));
-    if (refusesJobs || !post(new SchedulerEvent.Submitted(entry))) {
-      reject(entry.job(), SchedulerEffect.Rejection.STOPPING);
-    }
-    return answer
-        .completeOnTimeout(
-            unavailable(StoreFault.SLOW), ADMISSION_LIMIT.toSeconds(), TimeUnit.SECONDS)
-        .join();
-  }
-
   /**
-   * Stores a job without claiming it. Never blocks, and the future never completes exceptionally.
-   * Thread-safe.
+   * Asks the scheduler how a new job is to be stored. The answer is a {@code Claim}, which must be
+   * followed by {@link #admitted}, or else {@code Enqueue} or {@code Rejected}. Thread-safe.
    */
-  CompletableFuture<Submission> store(JobEvent.Submitted entry, JobRequest.@Nullable Key key) {
-    return refusesJobs
-        ? CompletableFuture.completedFuture(stopping())
-        : enqueue(entry, key)
-            .completeOnTimeout(
-                unavailable(StoreFault.SLOW), ADMISSION_LIMIT.toSeconds(), TimeUnit.SECONDS);
-  }
-
-  /**
-   * Stores jobs in one transaction without claiming them, and waits for the commit.
-   *
-   * @return the result of the submission, or empty if one of the keys was used before
-   */
-  Optional<BulkSubmission> storeAll(List<JobEvent.Submitted> entries, List<JobRequest.Key> keys) {
-    if (refusesJobs) {
-      return Optional.of(new BulkSubmission.Refused(0, stopping()));
+  CompletableFuture<SchedulerEffect> route(JobEvent.Submitted entry) {
+    CompletableFuture<SchedulerEffect> way = new CompletableFuture<>();
+    routes.put(entry.job(), way);
+    if (!post(new SchedulerEvent.Submitted(entry))) {
+      routed(entry.job(), new SchedulerEffect.Enqueue(entry));
     }
-    List<JobId> ids;
-    try {
-      ids =
-          store
-              .enqueueAll(entries, keys)
-              .copy()
-              .orTimeout(ADMISSION_LIMIT.toSeconds(), TimeUnit.SECONDS)
-              .join();
-    } catch (CompletionException | StoreAccessException failure) {
-      return Optional.of(new BulkSubmission.Refused(0, unavailable(faultOf(failure))));
-    }
-    Set<JobId> answers = Set.copyOf(ids);
-    enqueued(entries.stream().filter(entry -> answers.contains(entry.job())).toList());
-    List<Job> jobs =
-        IntStream.range(0, ids.size()).mapToObj(i -> answer(entries.get(i), ids.get(i))).toList();
-    Set<Integer> duplicates =
-        IntStream.range(0, ids.size())
-            .filter(i -> !ids.get(i).equals(entries.get(i).job()))
-            .boxed()
-            .collect(Collectors.toSet());
-    return jobs.isEmpty()
-        ? Optional.empty()
-        : Optional.of(new BulkSubmission.Accepted(jobs, duplicates));
+    return way;
   }
 
-  /**
-   * Builds the returned job from the submitted data, even if the id belongs to an existing job with
-   * the same unique key. The existing job is not read, because a failed read would fail a call
-   * whose transaction has already committed.
-   */
-  private static Job answer(JobEvent.Submitted entry, JobId id) {
-    return Job.submitted(
-        new JobEvent.Submitted(id, entry.at(), entry.spec().withId(id), entry.requester()));
+  private void routed(JobId job, SchedulerEffect way) {
+    requireNonNull(routes.remove(job)).complete(way);
   }
 
-  private Submission stopping() {
-    return rejection(SchedulerEffect.Rejection.STOPPING);
-  }
-
-  private CompletableFuture<Submission> enqueue(
-      JobEvent.Submitted entry, JobRequest.@Nullable Key key) {
-    return store
-        .enqueue(entry, key)
-        .exceptionally(failure -> unavailable(faultOf(failure)))
-        .thenApply(
-            answer -> {
-              if (answer instanceof Submission.Accepted) {
-                enqueued(List.of(entry));
-              }
-              return answer;
-            });
+  /** Reports the answer to the claim of a new job. May be called from any thread. */
+  void admitted(
+      JobEvent.Submitted entry, SchedulerEffect.Claim claim, SchedulerEvent.Claimed answer) {
+    loop.post(
+        EventPriority.COMMANDS,
+        () -> {
+          if (answer.rest() != SchedulerEvent.Claimed.Rest.UNKNOWN) {
+            announce(entry);
+          }
+          handle(new SchedulerEvent.Admitted(claim, answer));
+        });
   }
 
   /** Reports jobs that were stored without being claimed. May be called from any thread. */
@@ -290,33 +214,16 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
         });
   }
 
-  private void entered(JobEvent.Submitted entry) {
+  private void announce(JobEvent.Submitted entry) {
     watches.notify(entry);
     listeners.notifyEach(each -> each.jobEnqueued(entry));
+  }
+
+  private void entered(JobEvent.Submitted entry) {
+    announce(entry);
     if (!entry.spec().options().isScheduled() && !entry.spec().isBatch()) {
       handle(new SchedulerEvent.Enqueued(entry.spec()));
     }
-  }
-
-  private void reject(JobId job, SchedulerEffect.Rejection reason) {
-    Pending client = submissions.remove(job);
-    if (client != null) {
-      client.answer().complete(rejection(reason));
-    }
-  }
-
-  /** The result for a submission that the store has not confirmed. */
-  static Submission unavailable(StoreFault fault) {
-    return new Submission.StorageUnavailable(fault, JobQueueLimits.MIN_RETRY_AFTER);
-  }
-
-  private static StoreFault faultOf(@Nullable Throwable failure) {
-    return switch (failure) {
-      case null -> StoreFault.UNAVAILABLE;
-      case StoreAccessException failed -> failed.fault();
-      case TimeoutException _ -> StoreFault.SLOW;
-      default -> faultOf(failure.getCause());
-    };
   }
 
   /** The reason why the store currently rejects writes. */
@@ -449,14 +356,6 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
     }
   }
 
-  /**
-   * Starts refusing new jobs if the store is not durable, because they would be lost on exit. May
-   * be called from any thread.
-   */
-  void prepareToStop() {
-    refusesJobs = !config.durable();
-  }
-
   @Override
   public void report(SchedulerEvent event) {
     post(event);
@@ -483,7 +382,7 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
       if (!writes.isEmpty()
           && !(effect instanceof SchedulerEffect.Write it
               && it.event().job().equals(writes.getFirst().event().job()))) {
-        write(writes);
+        writer.write(writes);
         writes = new ArrayList<>();
       }
       if (effect instanceof SchedulerEffect.Write write) {
@@ -493,7 +392,7 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
       }
     }
     if (!writes.isEmpty()) {
-      write(writes);
+      writer.write(writes);
     }
   }
 
@@ -514,8 +413,9 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
 
   private void perform(SchedulerEffect effect) {
     switch (effect) {
-      case SchedulerEffect.Write write -> write(List.of(write));
-      case SchedulerEffect.Enqueue(var entry) -> enqueueForClient(entry);
+      case SchedulerEffect.Write write -> writer.write(List.of(write));
+      case SchedulerEffect.Enqueue(var entry) -> routed(entry.job(), effect);
+      case SchedulerEffect.Admit(JobId job, var claim) -> routed(job, claim);
       case SchedulerEffect.Claim claim -> store.claim(claim);
       case SchedulerEffect.GiveBack it -> {
         writer.giveBack(it);
@@ -523,7 +423,7 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
       }
       case SchedulerEffect.Notify(JobEvent event) -> notify(event);
       case SchedulerEffect.ToNetwork message -> network.send(message);
-      case SchedulerEffect.Rejected(JobId job, var reason) -> reject(job, reason);
+      case SchedulerEffect.Rejected(JobId job) -> routed(job, effect);
       case SchedulerEffect.EntryDropped _ -> listeners.eventDropped(Dropped.HISTORY);
       case SchedulerEffect.Resumed it when it.isClaim() ->
           listeners.notifyEach(each -> each.jobClaimed(it.history()));
@@ -537,32 +437,6 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
       }
       case SchedulerEffect.ReadHistories request -> read(request, () -> histories(request));
     }
-  }
-
-  private void write(List<SchedulerEffect.Write> writes) {
-    SchedulerEffect.Write write = writes.getFirst();
-    if (!(write.event() instanceof JobEvent.Submitted entry)) {
-      writer.write(writes);
-      return;
-    }
-    Pending client = submissions.remove(entry.job());
-    // The only entry that can directly follow a submission is an award, so a second write must be
-    // one.
-    Optional<SchedulerEffect.Write> award = writes.stream().skip(1).findFirst();
-    var written =
-        writer.admit(
-            write.write(), entry, client == null ? null : client.key(), award.orElse(null));
-    if (client != null) {
-      var _ =
-          written
-              .exceptionally(failure -> unavailable(faultOf(failure)))
-              .thenAccept(client.answer()::complete);
-    }
-  }
-
-  private void enqueueForClient(JobEvent.Submitted entry) {
-    Pending client = requireNonNull(submissions.remove(entry.job()));
-    var _ = enqueue(entry, client.key()).thenAccept(client.answer()::complete);
   }
 
   private void notify(JobEvent event) {
@@ -619,16 +493,5 @@ final class SchedulerDriver implements DeadlineListener, JobStore.Ownership {
       }
       throw failure;
     }
-  }
-
-  private Submission rejection(SchedulerEffect.Rejection reason) {
-
-    return switch (reason) {
-      case STOPPING ->
-          new Submission.NotAccepting(
-              "This peer is about to stop. Use another peer, or retry later.",
-              JobQueueLimits.MIN_RETRY_AFTER);
-      case STORE_UNAVAILABLE -> unavailable(fault());
-    };
   }
 }

@@ -1,8 +1,5 @@
 package io.grapevine.coordination.store;
 
-import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.Submission;
-import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.scheduler.SchedulerEffect;
@@ -78,50 +75,6 @@ public final class HistoryWriter {
   private static boolean isRefusal(Throwable failure) {
     return (failure instanceof CompletionException ? failure.getCause() : failure)
         instanceof JobStore.AwardRefusedException;
-  }
-
-  /**
-   * Adds a job, in one atomic write with its award if it has one.
-   *
-   * @param key the idempotency key, or null if the client gave none
-   * @param award the write for the job's {@link JobEvent.Awarded}, or null if it has no award yet
-   * @return the store's result, which completes after the acknowledgement has been sent to the
-   *     scheduler
-   */
-  public CompletableFuture<Submission> admit(
-      long write,
-      JobEvent.Submitted entry,
-      JobRequest.@Nullable Key key,
-      SchedulerEffect.@Nullable Write award) {
-    JobEvent.Awarded first = award == null ? null : (JobEvent.Awarded) award.event();
-    CompletableFuture<Submission> written = attempt(() -> store.admit(entry, key, first));
-    Consumer<SchedulerEvent> receiver = receiver(written);
-    CompletableFuture<Submission> admitted =
-        written.exceptionallyCompose(
-            failure ->
-                isRefusal(failure)
-                    ? CompletableFuture.completedFuture(
-                        new Submission.Accepted(Job.submitted(entry)))
-                    : written);
-    return admitted.whenComplete(
-        (admission, failure) -> {
-          if (failure != null) {
-            receiver.accept(new SchedulerEvent.StoreFailed(entry.job(), write));
-          } else if (admission instanceof Submission.Accepted) {
-            receiver.accept(new SchedulerEvent.Stored(entry.job(), write));
-          } else {
-            receiver.accept(new SchedulerEvent.Duplicate(entry.job()));
-          }
-          if (award != null) {
-            receiver.accept(
-                admission instanceof Submission.Accepted
-                    ? eventFor(
-                        entry.job(),
-                        award.write(),
-                        written.isCompletedExceptionally() ? written.exceptionNow() : null)
-                    : new SchedulerEvent.StoreFailed(entry.job(), award.write()));
-          }
-        });
   }
 
   /**

@@ -41,8 +41,8 @@ public interface JobStore extends JobReader, AutoCloseable {
   int MAX_HISTORY = 1_000;
 
   /**
-   * Stores a payload's blobs, which must be done before its job is admitted or enqueued. Blocks on
-   * disk I/O. The blobs are deleted again unless the job is stored soon afterwards.
+   * Stores a payload's blobs, which must be done before its job is added. Blocks on disk I/O. The
+   * blobs are deleted again unless the job is stored soon afterwards.
    *
    * @return the stored content, to be used as the job's payload
    * @throws StoreAccessException if it cannot be stored
@@ -50,37 +50,21 @@ public interface JobStore extends JobReader, AutoCloseable {
   Content keep(JobId job, Content payload);
 
   /**
-   * Adds a new job as claimed by this requester, unless the idempotency key was used before. Never
-   * blocks. Entries that are appended for this job before the future completes are either written
-   * after it or fail.
+   * Adds jobs in one transaction, so that any requester with a slot can claim each once it is due.
+   * Never blocks.
    *
-   * @param key the idempotency key, or null if the client gave none
-   * @param award the second history entry, which is stored atomically with the first, or null if
-   *     the job has to wait for a slot
-   * @return a future with the result: {@code Accepted} once the job is durable and readable, or
-   *     {@code Repeated} or {@code KeyConflict} if the key is known. It fails with {@link
-   *     StoreAccessException} if the job cannot be stored, and with {@link AwardRefusedException}
-   *     if the job was stored without its award
+   * @return a future with the id of each job, or of the existing job that has its unique key. It
+   *     fails with {@link KeyTakenException} if an idempotency key was used before, and otherwise
+   *     with {@link StoreAccessException}
    */
-  CompletableFuture<Submission> admit(
-      JobEvent.Submitted event, JobRequest.@Nullable Key key, JobEvent.@Nullable Awarded award);
+  CompletableFuture<List<JobId>> add(List<NewJob> jobs);
 
   /**
-   * Like {@link #admit}, but leaves the job unclaimed, so that any requester with a slot can claim
-   * it once it is due. If another job has the same unique key, that job is returned as {@code
-   * Repeated}.
+   * Adds a job within a claim, so that it is stored together with its award. If its queue is paused
+   * or at its rate limit, it waits in its lane instead. A job that was stored although the future
+   * has failed reaches the {@link Ownership} later.
    */
-  CompletableFuture<Submission> enqueue(JobEvent.Submitted event, JobRequest.@Nullable Key key);
-
-  /**
-   * Like {@link #enqueue}, but stores several jobs atomically.
-   *
-   * @param keys one idempotency key for each job, or an empty list
-   * @return the id of each job, or of the existing job with the same unique key. If any idempotency
-   *     key was used before, nothing is stored and the list is empty
-   */
-  CompletableFuture<List<JobId>> enqueueAll(
-      List<JobEvent.Submitted> events, List<JobRequest.Key> keys);
+  CompletableFuture<SchedulerEvent.Claimed> add(NewJob job, SchedulerEffect.Claim claim);
 
   /**
    * Claims and awards the first jobs of a lane. Never blocks. The {@link Ownership} receives
@@ -101,7 +85,7 @@ public interface JobStore extends JobReader, AutoCloseable {
   boolean isClaimed(JobId job);
 
   /**
-   * Returns the result that {@link #admit} would give for this key, or empty if the key is unused.
+   * Returns the result of a repeated request with this key, or empty if the key is unused.
    *
    * @param request rebuilds the job from the repeated request and a given id. It is used if the
    *     original job has been deleted, because the store then retains only its id, times and status

@@ -1,4 +1,4 @@
-package io.grapevine.storage.sql;
+package io.grapevine.coordination.store;
 
 /** Signals that an idempotency key is already in use. */
 public final class KeyTakenException extends RuntimeException {}

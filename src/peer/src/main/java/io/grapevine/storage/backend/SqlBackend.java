@@ -9,6 +9,7 @@ import io.grapevine.ledger.Payee;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.JobStoreConfig;
 import io.grapevine.storage.jobs.JobCache;
+import io.grapevine.storage.jobs.JobIntake;
 import io.grapevine.storage.jobs.JobWriter;
 import io.grapevine.storage.jobs.SqlJobStore;
 import io.grapevine.storage.maintenance.FileRetention;
@@ -27,7 +28,6 @@ import io.grapevine.storage.queue.QueueParts;
 import io.grapevine.storage.queue.QueueWatch;
 import io.grapevine.storage.queue.SqlQueues;
 import io.grapevine.storage.queue.SqlTreeOrder;
-import io.grapevine.storage.rows.JobInserts;
 import io.grapevine.storage.rows.JobTables;
 import io.grapevine.storage.rows.JobUpdates;
 import io.grapevine.storage.rows.SqlCallbackStore;
@@ -51,6 +51,7 @@ public final class SqlBackend implements AutoCloseable {
   final SqlJobTrees trees;
 
   private final SqlCallbackStore callbacks;
+  private final JobIntake intake;
   private final JobWriter jobWriter;
   private final SqlJobStore jobs;
 
@@ -83,10 +84,19 @@ public final class SqlBackend implements AutoCloseable {
     this.queue = new QueueParts(lease, queues, order, claims, watch, signals);
 
     this.trees = new SqlJobTrees(database, tables);
-    this.jobWriter = new JobWriter(new JobInserts(tables), updates, queue, counts, cache);
+    this.intake = new JobIntake(tables, queue, counts);
+    this.jobWriter = new JobWriter(updates, queue, cache);
     this.jobs =
         new SqlJobStore(
-            tables, jobWriter, queue, maintenance, cache, callbacks, trees, config.mayBeShared());
+            tables,
+            intake,
+            jobWriter,
+            queue,
+            maintenance,
+            cache,
+            callbacks,
+            trees,
+            config.mayBeShared());
   }
 
   /**
@@ -130,12 +140,18 @@ public final class SqlBackend implements AutoCloseable {
   }
 
   ParentStep.Context parentContext(PeerId self, ChildPolicy policy, InstantSource clock) {
-    return new ParentStep.Context(self, tables, trees, queue, jobWriter, cache, policy, clock);
+    return new ParentStep.Context(
+        self, tables, trees, queue, intake, jobWriter, cache, policy, clock);
   }
 
   /** The jobs of this store. */
   public SqlJobStore jobs() {
     return jobs;
+  }
+
+  /** The way into this store, also for an application's transactions. */
+  public JobIntake intake() {
+    return intake;
   }
 
   /** The queues of this store. */
@@ -155,7 +171,7 @@ public final class SqlBackend implements AutoCloseable {
 
   /** The schedules of this store. */
   public ScheduleStore schedules() {
-    return new SqlScheduleStore(new JobInserts(tables), jobWriter, queue.signals());
+    return new SqlScheduleStore(tables.database(), intake, queue.signals());
   }
 
   /** The database of this backend. */

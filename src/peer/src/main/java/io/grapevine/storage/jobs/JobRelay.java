@@ -1,8 +1,7 @@
 package io.grapevine.storage.jobs;
 
+import io.grapevine.coordination.store.NewJob;
 import io.grapevine.job.JobId;
-import io.grapevine.storage.rows.JobInserts;
-import io.grapevine.storage.rows.JobInserts.NewJob;
 import io.grapevine.storage.rows.JobTables;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.Sql;
@@ -19,7 +18,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Consumer;
 
 /**
  * The store's side of a transactional outbox. It stores each job of an outbox exactly once,
@@ -42,14 +40,12 @@ public final class JobRelay {
 
   private final Database database;
   private final Statements sql;
-  private final JobInserts inserts;
-  private final Consumer<NewJob> arrived;
+  private final JobIntake intake;
 
-  JobRelay(JobTables tables, Consumer<NewJob> arrived) {
-    this.database = tables.database();
+  JobRelay(Database database, JobIntake intake) {
+    this.database = database;
     this.sql = database.statements(JobRelay.class, "relay.sql");
-    this.inserts = new JobInserts(tables);
-    this.arrived = arrived;
+    this.intake = intake;
   }
 
   public String epoch() {
@@ -71,21 +67,21 @@ public final class JobRelay {
           boolean isCurrent = batch.execute(sql.get("confirm_epoch").with("epoch", epoch)) > 0;
           added.set(isCurrent ? Optional.of(insertNew(batch, jobs)) : Optional.empty());
         };
-    long bytes = jobs.stream().mapToLong(job -> job.payload().size()).sum();
+    long bytes = jobs.stream().mapToLong(job -> job.spec().payload().size()).sum();
     return StoreFailures.await(
         database
             .writer()
             .submitNew(write, bytes)
             .thenApply(
                 _ -> {
-                  added.get().ifPresent(all -> all.forEach(arrived));
+                  added.get().ifPresent(intake::arrived);
                   return added.get();
                 }),
         WRITE_TIMEOUT);
   }
 
   private List<NewJob> insertNew(WriteBatch batch, List<NewJob> jobs) throws SQLException {
-    List<JobId> ids = jobs.stream().map(it -> it.job().id()).toList();
+    List<JobId> ids = jobs.stream().map(it -> it.spec().id()).toList();
     Sql insert = sql.get("insert_receipts").with("value", "");
     Set<String> newReceipts =
         Set.copyOf(
@@ -97,12 +93,12 @@ public final class JobRelay {
         Set.copyOf(batch.query(sql.get("known_jobs").with("ids", ids), JobTables::id));
     List<NewJob> added = new ArrayList<>();
     for (NewJob job : jobs) {
-      JobId id = job.job().id();
+      JobId id = job.spec().id();
       if (newReceipts.contains(receipt(id)) && !known.contains(id)) {
-        inserts.insertArrival(batch, job);
         added.add(job);
       }
     }
+    intake.arrival(added).addTo(batch);
     return added;
   }
 

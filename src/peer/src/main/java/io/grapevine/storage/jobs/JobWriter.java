@@ -4,24 +4,16 @@ import static io.grapevine.storage.sql.StoreFailures.accessException;
 import static io.grapevine.storage.sql.StoreFailures.cause;
 import static java.util.Objects.requireNonNull;
 
-import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.StoreAccessException;
-import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.store.JobStore.AwardRefusedException;
-import io.grapevine.job.Job;
-import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
-import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.scheduler.queue.Lanes;
 import io.grapevine.storage.files.SqlJobFiles;
-import io.grapevine.storage.maintenance.QueueCounts;
 import io.grapevine.storage.queue.Claims;
 import io.grapevine.storage.queue.JobSignals;
 import io.grapevine.storage.queue.Lease;
 import io.grapevine.storage.queue.QueueParts;
-import io.grapevine.storage.rows.JobInserts;
-import io.grapevine.storage.rows.JobInserts.NewJob;
 import io.grapevine.storage.rows.JobUpdates;
 import io.grapevine.storage.rows.UnfinishedJob;
 import io.grapevine.storage.rows.UnfinishedJob.Change;
@@ -31,15 +23,12 @@ import io.grapevine.storage.sql.Write;
 import io.grapevine.storage.sql.WriteBatch;
 import java.sql.SQLException;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes single jobs: their insertion, and each change while this requester has claimed them.
+ * Writes each change of a job while this requester has claimed it.
  *
  * <p>Appending never waits for the disk, so an {@link UnfinishedJob} has two states: the durable
  * state, and the state after all pending events. New events are validated against the latter, and
@@ -57,111 +46,19 @@ import org.jspecify.annotations.Nullable;
  */
 public final class JobWriter {
   private final GroupWriter writer;
-  private final JobInserts inserts;
   private final JobUpdates updates;
   private final QueueParts queue;
   private final Claims claims;
   private final JobSignals signals;
-  private final QueueCounts counts;
   private final JobCache cache;
 
-  public JobWriter(
-      JobInserts inserts,
-      JobUpdates updates,
-      QueueParts queue,
-      QueueCounts counts,
-      JobCache cache) {
-    this.writer = inserts.tables().database().writer();
-    this.inserts = inserts;
+  public JobWriter(JobUpdates updates, QueueParts queue, JobCache cache) {
+    this.writer = updates.tables().database().writer();
     this.updates = updates;
     this.queue = queue;
     this.claims = queue.claims();
     this.signals = queue.signals();
-    this.counts = counts;
     this.cache = cache;
-  }
-
-  /** Stores a job that this requester claims at once, together with its first award if any. */
-  CompletableFuture<Submission> insert(
-      JobEvent.Submitted event, JobRequest.@Nullable Key key, JobEvent.@Nullable Awarded award) {
-    UnfinishedJob job = UnfinishedJob.submitted(event);
-    CompletableFuture<Void> submitted = job.add(event, null);
-    CompletableFuture<Void> complete = award == null ? submitted : job.add(award, null);
-    job.beginWrite();
-    if (!claims.add(event.job(), job)) {
-      return CompletableFuture.failedFuture(
-          new IllegalStateException("job " + event.job() + " is in the store already"));
-    }
-    // Capture the events now, and leave later ones to the next write. A retried insert then writes
-    // the same row.
-    Change first = job.change();
-    JobWrite write = new JobWrite(job);
-    var _ =
-        insertRow(
-                event.spec(),
-                () -> new NewJob(write.change().job(), write.change().history(), key, true),
-                batch -> {
-                  write.prepare(batch, first);
-                  return true;
-                })
-            .whenComplete(
-                (_, failure) -> {
-                  if (failure != null) {
-                    claims.remove(event.job(), job);
-                  }
-                  ended(write, failure);
-                });
-    return complete.thenApply(_ -> new Submission.Accepted(Job.submitted(event)));
-  }
-
-  /** A precondition for storing a job, evaluated in the transaction that inserts it. */
-  @FunctionalInterface
-  public interface Condition {
-    boolean holds(WriteBatch batch) throws SQLException;
-  }
-
-  /**
-   * Stores a job without claiming it, so it stays out of memory and needs no lease.
-   *
-   * @return a future with the job's id, or that of the job that has its unique key; empty if the
-   *     condition did not hold
-   */
-  public CompletableFuture<Optional<JobId>> enqueueIf(
-      JobEvent.Submitted event, JobRequest.@Nullable Key key, Condition condition) {
-    JobSpec job = event.spec();
-    return insertRow(job, () -> NewJob.unclaimed(event, key), condition)
-        .thenApply(
-            id -> {
-              if (id.equals(Optional.of(job.id()))) {
-                signals.waits(job.needsPromotion());
-                signals.announce(job.id());
-              }
-              return id;
-            });
-  }
-
-  private CompletableFuture<Optional<JobId>> insertRow(
-      JobSpec job, Supplier<NewJob> row, Condition condition) {
-    AtomicReference<@Nullable JobId> answer = new AtomicReference<>();
-    return writer
-        .submitNew(
-            batch -> {
-              answer.set(null);
-              if (condition.holds(batch)) {
-                inserts.insert(batch, row.get(), answer::set);
-              }
-            },
-            job.payload().inlineSize())
-        .handle(
-            (_, failure) -> {
-              if (failure != null) {
-                throw accessException(failure);
-              }
-              if (job.id().equals(answer.get())) {
-                counts.changed(job, 1);
-              }
-              return Optional.ofNullable(answer.get());
-            });
   }
 
   CompletableFuture<Void> change(

@@ -1,12 +1,10 @@
 package io.grapevine.storage.jobs;
 
 import static io.grapevine.storage.sql.StoreFailures.accessException;
-import static io.grapevine.storage.sql.StoreFailures.cause;
 import static io.grapevine.storage.sql.StoreFailures.read;
 import static java.util.Objects.requireNonNull;
 
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.StoreFault;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.queue.Overuse;
@@ -19,6 +17,7 @@ import io.grapevine.coordination.store.JobPage;
 import io.grapevine.coordination.store.JobQuery;
 import io.grapevine.coordination.store.JobSeries;
 import io.grapevine.coordination.store.JobStore;
+import io.grapevine.coordination.store.NewJob;
 import io.grapevine.coordination.store.SharedStore;
 import io.grapevine.coordination.tree.JobTrees;
 import io.grapevine.coordination.tree.TreeOrder;
@@ -28,7 +27,6 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
-import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.ListTypes;
 import io.grapevine.job.WorkType;
@@ -41,8 +39,6 @@ import io.grapevine.storage.queue.JobSignals;
 import io.grapevine.storage.queue.Promotion;
 import io.grapevine.storage.queue.QueueParts;
 import io.grapevine.storage.rows.JobDeletions;
-import io.grapevine.storage.rows.JobInserts;
-import io.grapevine.storage.rows.JobInserts.NewJob;
 import io.grapevine.storage.rows.JobListing;
 import io.grapevine.storage.rows.JobTables;
 import io.grapevine.storage.rows.SqlAttemptLogs;
@@ -51,12 +47,9 @@ import io.grapevine.storage.rows.SqlJobSeries;
 import io.grapevine.storage.rows.UnfinishedJob;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.GroupWriter;
-import io.grapevine.storage.sql.KeyTakenException;
 import io.grapevine.storage.sql.Sql;
 import io.grapevine.storage.sql.StoreFailures;
 import io.grapevine.storage.sql.Write;
-import java.sql.Connection;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -70,11 +63,9 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -87,7 +78,8 @@ import org.jspecify.annotations.Nullable;
  * {@linkplain JobCache most recently finished} ones are also in memory, so most reads need no
  * query.
  *
- * <p>{@link JobWriter} writes the changes of claimed jobs. Thread-safe.
+ * <p>{@link JobIntake} inserts jobs, and {@link JobWriter} writes the changes of claimed jobs.
+ * Thread-safe.
  */
 public final class SqlJobStore implements JobStore {
 
@@ -103,16 +95,10 @@ public final class SqlJobStore implements JobStore {
   /** The prefix of a notification to the other requesters, which is followed by a job id. */
   private static final String DUE_HINT = "due:";
 
-  /**
-   * The idempotency keys that are being written. A second request with the same key waits here,
-   * because a conflict in the database would roll back the whole group commit.
-   */
-  private final Map<String, CompletableFuture<Void>> keys = new ConcurrentHashMap<>();
-
   private final Database database;
   private final GroupWriter writer;
   private final JobTables tables;
-  private final JobInserts inserts;
+  private final JobIntake intake;
   private final JobWriter jobWriter;
   private final QueueParts queue;
   private final Claims claims;
@@ -127,6 +113,7 @@ public final class SqlJobStore implements JobStore {
 
   public SqlJobStore(
       JobTables tables,
+      JobIntake intake,
       JobWriter jobWriter,
       QueueParts queue,
       Maintenance maintenance,
@@ -137,7 +124,7 @@ public final class SqlJobStore implements JobStore {
     this.database = tables.database();
     this.writer = database.writer();
     this.tables = tables;
-    this.inserts = new JobInserts(tables);
+    this.intake = intake;
     this.jobWriter = jobWriter;
     this.queue = queue;
     this.claims = queue.claims();
@@ -166,128 +153,13 @@ public final class SqlJobStore implements JobStore {
   }
 
   @Override
-  public CompletableFuture<Submission> admit(
-      JobEvent.Submitted event, JobRequest.@Nullable Key key, JobEvent.@Nullable Awarded award) {
-    return unlessRepeated(event, key, () -> jobWriter.insert(event, key, award));
+  public CompletableFuture<List<JobId>> add(List<NewJob> jobs) {
+    return intake.add(jobs);
   }
 
   @Override
-  public CompletableFuture<Submission> enqueue(
-      JobEvent.Submitted event, JobRequest.@Nullable Key key) {
-    return unlessRepeated(
-        event,
-        key,
-        () ->
-            jobWriter
-                .enqueueIf(event, key, _ -> true)
-                .thenCompose(id -> answer(event, id.orElseThrow())));
-  }
-
-  /**
-   * Builds the response to a submission. If another job holds the unique key, that job is read on a
-   * virtual thread so that the writer is not blocked.
-   */
-  private CompletableFuture<Submission> answer(JobEvent.Submitted event, JobId id) {
-    return id.equals(event.job())
-        ? CompletableFuture.completedFuture(new Submission.Accepted(Job.submitted(event)))
-        : CompletableFuture.supplyAsync(
-            () -> new Submission.Repeated(find(id).orElseThrow()), Thread::startVirtualThread);
-  }
-
-  @Override
-  public CompletableFuture<List<JobId>> enqueueAll(
-      List<JobEvent.Submitted> events, List<JobRequest.Key> keys) {
-    List<NewJob> rows = new ArrayList<>();
-    for (JobEvent.Submitted event : events) {
-      // Pin all blobs under the first job's id, so that they stay pinned until every job is stored.
-      var _ = keep(events.getFirst().job(), event.spec().payload());
-      rows.add(NewJob.unclaimed(event, keys.isEmpty() ? null : keys.get(rows.size())));
-    }
-    List<JobId> ids = new ArrayList<>();
-    Write write =
-        batch -> {
-          ids.clear();
-          for (NewJob row : rows) {
-            inserts.insert(batch, row, ids::add);
-          }
-        };
-    return writer
-        .submitNew(write, rows.stream().mapToLong(row -> row.payload().inlineSize()).sum())
-        .handle(
-            (_, failure) -> {
-              if (failure == null) {
-                Set<JobId> answers = Set.copyOf(ids);
-                events.stream()
-                    .filter(event -> answers.contains(event.job()))
-                    .forEach(event -> signals.stored(event.spec(), event.spec().needsPromotion()));
-              } else if (!(cause(failure) instanceof KeyTakenException)) {
-                throw accessException(failure);
-              }
-              return failure == null ? ids : List.of();
-            });
-  }
-
-  /**
-   * Inserts a job within the application's transaction, which must be on this PostgreSQL database.
-   * This only inserts rows, so it never waits for another transaction and works at every isolation
-   * level. {@link Promotion} checks the idempotency key and the predecessors after the commit.
-   * Inserting the same event again has no effect.
-   *
-   * @return an action to be run after the commit, so that the job starts immediately instead of at
-   *     the next poll
-   */
-  public Runnable insertWith(
-      Connection transaction, JobEvent.Submitted event, JobRequest.@Nullable Key key)
-      throws SQLException {
-    NewJob row = NewJob.unclaimed(event, key);
-    database.writeWith(transaction, batch -> inserts.insertArrival(batch, row));
-    return () -> arrived(row);
-  }
-
-  /** Returns the relay for jobs whose transactions have committed in another database. */
-  public JobRelay relay() {
-    return new JobRelay(tables, this::arrived);
-  }
-
-  private void arrived(NewJob row) {
-    JobOptions options = row.job().spec().options();
-    signals.stored(
-        row.job().spec(),
-        row.key() != null || options.uniqueKey() != null || row.job().spec().needsPromotion());
-  }
-
-  private CompletableFuture<Submission> unlessRepeated(
-      JobEvent.Submitted event,
-      JobRequest.@Nullable Key key,
-      Supplier<CompletableFuture<Submission>> insert) {
-    if (key == null) {
-      return insert.get();
-    }
-    CompletableFuture<Void> done = new CompletableFuture<>();
-    CompletableFuture<Void> earlier = keys.putIfAbsent(key.value(), done);
-    CompletableFuture<Submission> admission =
-        earlier != null
-            ? earlier.thenCompose(_ -> CompletableFuture.failedFuture(new KeyTakenException()))
-            : insert
-                .get()
-                .whenComplete(
-                    (_, _) -> {
-                      keys.remove(key.value());
-                      done.complete(null);
-                    });
-    // Read the earlier job on a virtual thread, so that the writer is not blocked.
-    return admission.exceptionallyComposeAsync(
-        failure ->
-            cause(failure) instanceof KeyTakenException
-                ? CompletableFuture.completedFuture(earlierAdmission(key, event.spec()))
-                : CompletableFuture.failedFuture(failure),
-        Thread::startVirtualThread);
-  }
-
-  private Submission earlierAdmission(JobRequest.Key key, JobSpec job) {
-    return recall(key, job::withId)
-        .orElseThrow(
-            () -> new StoreAccessException("the job of this idempotency key is being removed"));
+  public CompletableFuture<SchedulerEvent.Claimed> add(NewJob job, SchedulerEffect.Claim claim) {
+    return intake.add(job, claim);
   }
 
   @Override

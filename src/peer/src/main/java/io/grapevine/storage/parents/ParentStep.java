@@ -3,6 +3,7 @@ package io.grapevine.storage.parents;
 import static java.util.Objects.requireNonNull;
 
 import io.grapevine.coordination.StoreAccessException;
+import io.grapevine.coordination.store.NewJob;
 import io.grapevine.coordination.tree.Child;
 import io.grapevine.coordination.tree.ChildList;
 import io.grapevine.coordination.tree.ChildPolicy;
@@ -33,13 +34,12 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.StalledTrees;
 import io.grapevine.storage.files.SqlJobFiles.Role;
 import io.grapevine.storage.jobs.JobCache;
+import io.grapevine.storage.jobs.JobIntake;
 import io.grapevine.storage.jobs.JobWriter;
 import io.grapevine.storage.parents.ListSummary.RefusedException;
 import io.grapevine.storage.parents.ParentState.Phase;
 import io.grapevine.storage.queue.Claims;
 import io.grapevine.storage.queue.QueueParts;
-import io.grapevine.storage.rows.JobInserts;
-import io.grapevine.storage.rows.JobInserts.NewJob;
 import io.grapevine.storage.rows.JobTables;
 import io.grapevine.storage.rows.UnfinishedJob;
 import io.grapevine.storage.sql.Columns;
@@ -100,6 +100,7 @@ public final class ParentStep {
       JobTables tables,
       SqlJobTrees trees,
       QueueParts queue,
+      JobIntake intake,
       JobWriter jobWriter,
       JobCache cache,
       ChildPolicy policy,
@@ -160,7 +161,7 @@ public final class ParentStep {
   /** The writes and the new children that are pending for the next commit. */
   private final List<Write> writes = new ArrayList<>();
 
-  private final List<JobEvent.Submitted> children = new ArrayList<>();
+  private final List<NewJob> children = new ArrayList<>();
 
   private ParentStep(Context context, Row row, UnfinishedJob job) {
     this.context = context;
@@ -335,9 +336,8 @@ public final class ParentStep {
     }
     version++;
     committed = next;
-    children.forEach(
-        child -> context.queue().signals().stored(child.spec(), child.spec().needsPromotion()));
-    context.policy().stored(List.copyOf(children));
+    context.intake().committed(children);
+    context.policy().stored(children.stream().map(NewJob::entry).toList());
     writes.clear();
     children.clear();
   }
@@ -556,11 +556,10 @@ public final class ParentStep {
     if (newBytes > 0) {
       tables.files().put(spec.id(), payload.files(), payload.largeParts());
     }
-    JobEvent.Submitted entry = context.policy().entry(spec, child);
-    NewJob stored = NewJob.unclaimed(entry, null);
-    writes.add(batch -> new JobInserts(tables).insert(batch, stored, _ -> {}));
-    children.add(entry);
-    return entry.job();
+    NewJob made = new NewJob(context.policy().entry(spec, child), null);
+    writes.add(context.intake().insertion(List.of(made)));
+    children.add(made);
+    return made.spec().id();
   }
 
   /**

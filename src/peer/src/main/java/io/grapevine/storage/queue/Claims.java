@@ -249,7 +249,7 @@ public final class Claims implements AutoCloseable {
    * Schedules a reconciliation, because a transaction that reported a failure may still have been
    * committed.
    */
-  private void compareAfterFailure() {
+  public void compareAfterFailure() {
     compareAt = System.nanoTime() + RETRY_DELAY.toNanos();
     task.wake();
   }

@@ -8,10 +8,11 @@ import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.queue.StoredQueue.Reason;
 import io.grapevine.coordination.store.EventCodec;
+import io.grapevine.coordination.store.KeyTakenException;
+import io.grapevine.coordination.store.NewJob;
 import io.grapevine.job.Concurrency;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
-import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
@@ -20,7 +21,6 @@ import io.grapevine.scheduler.queue.Lanes;
 import io.grapevine.storage.files.SqlJobFiles;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.ContentColumns;
-import io.grapevine.storage.sql.KeyTakenException;
 import io.grapevine.storage.sql.Sql;
 import io.grapevine.storage.sql.WriteBatch;
 import java.sql.SQLException;
@@ -51,9 +51,10 @@ public record JobInserts(JobTables tables) implements WriteBatch.ListWrite<JobIn
    * @param isClaimed whether this requester claims the job immediately, instead of queuing it in
    *     the store
    */
-  public record NewJob(Job job, String history, JobRequest.@Nullable Key key, boolean isClaimed) {
-    public static NewJob unclaimed(JobEvent.Submitted event, JobRequest.@Nullable Key key) {
-      return new NewJob(Job.submitted(event), HistoryText.line(0, event), key, false);
+  public record Row(Job job, String history, JobRequest.@Nullable Key key, boolean isClaimed) {
+    public static Row unclaimed(NewJob job) {
+      return new Row(
+          Job.submitted(job.entry()), HistoryText.line(0, job.entry()), job.key(), false);
     }
 
     public Content payload() {
@@ -61,7 +62,7 @@ public record JobInserts(JobTables tables) implements WriteBatch.ListWrite<JobIn
     }
   }
 
-  record Insertion(NewJob row, Consumer<JobId> answer) {}
+  record Insertion(Row row, Consumer<JobId> answer) {}
 
   /**
    * Inserts a new job and its submission data, unless another job holds its unique key. The keys
@@ -70,7 +71,7 @@ public record JobInserts(JobTables tables) implements WriteBatch.ListWrite<JobIn
    * @param answer called before the commit with the new job's id, or the id of the job that holds
    *     its unique key
    */
-  public void insert(WriteBatch batch, NewJob row, Consumer<JobId> answer) {
+  public void insert(WriteBatch batch, Row row, Consumer<JobId> answer) {
     batch.gather(this, new Insertion(row, answer));
   }
 
@@ -80,7 +81,7 @@ public record JobInserts(JobTables tables) implements WriteBatch.ListWrite<JobIn
         takeUniqueKeys(batch, insertions.stream().map(it -> it.row().job().spec()).toList());
     List<JobSpec> inserted = new ArrayList<>();
     for (Insertion insertion : insertions) {
-      NewJob row = insertion.row();
+      Row row = insertion.row();
       JobSpec job = row.job().spec();
       JobId holder = holders.getOrDefault(job.id(), job.id());
       insertion.answer().accept(holder);
@@ -138,7 +139,7 @@ public record JobInserts(JobTables tables) implements WriteBatch.ListWrite<JobIn
    * Inserts a new job without reading or updating any other row. If it has a key or predecessors,
    * it is added to {@code job_arrivals} for {@code Arrivals} to process.
    */
-  public void insertArrival(WriteBatch batch, NewJob row) throws SQLException {
+  public void insertArrival(WriteBatch batch, Row row) throws SQLException {
     JobSpec job = row.job().spec();
     JobRequest.Key key = row.key();
     Reason first =
@@ -207,7 +208,7 @@ public record JobInserts(JobTables tables) implements WriteBatch.ListWrite<JobIn
   /**
    * @param first the first thing that the job waits for, or null if it is claimed
    */
-  private void insertRow(WriteBatch batch, NewJob row, @Nullable Reason first) throws SQLException {
+  private void insertRow(WriteBatch batch, Row row, @Nullable Reason first) throws SQLException {
     JobSpec job = row.job().spec();
     JobOptions options = job.options();
     Concurrency key = options.concurrency();

@@ -8,18 +8,18 @@ import io.grapevine.coordination.schedule.Recurrence;
 import io.grapevine.coordination.schedule.Schedule;
 import io.grapevine.coordination.schedule.ScheduleStore;
 import io.grapevine.coordination.store.EventCodec;
+import io.grapevine.coordination.store.NewJob;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
-import io.grapevine.storage.jobs.JobWriter;
+import io.grapevine.storage.jobs.JobIntake;
 import io.grapevine.storage.queue.JobSignals;
-import io.grapevine.storage.rows.JobInserts;
-import io.grapevine.storage.rows.JobInserts.NewJob;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.GroupWriter;
 import io.grapevine.storage.sql.Sql;
 import io.grapevine.storage.sql.Statements;
 import io.grapevine.storage.sql.StoreFailures;
@@ -43,15 +43,13 @@ public final class SqlScheduleStore implements ScheduleStore {
   private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(30);
 
   private final Database database;
-  private final JobInserts inserts;
-  private final JobWriter jobWriter;
+  private final JobIntake intake;
   private final JobSignals signals;
   private final Statements sql;
 
-  public SqlScheduleStore(JobInserts inserts, JobWriter jobWriter, JobSignals signals) {
-    this.database = inserts.tables().database();
-    this.inserts = inserts;
-    this.jobWriter = jobWriter;
+  public SqlScheduleStore(Database database, JobIntake intake, JobSignals signals) {
+    this.database = database;
+    this.intake = intake;
     this.signals = signals;
     this.sql = database.statements(SqlScheduleStore.class, "schedules.sql");
   }
@@ -185,7 +183,7 @@ public final class SqlScheduleStore implements ScheduleStore {
         StoreFailures.await(database.writer().call(batch -> advance(batch, ticks)), WRITE_TIMEOUT);
     for (Tick tick : stored) {
       if (tick.job() != null) {
-        signals.stored(tick.job().spec(), tick.job().spec().needsPromotion());
+        intake.committed(List.of(new NewJob(tick.job(), null)));
       }
     }
     return stored;
@@ -198,7 +196,7 @@ public final class SqlScheduleStore implements ScheduleStore {
     batch.executeAll(ours.stream().map(this::update).toList());
     for (Tick tick : ours) {
       if (tick.job() != null) {
-        inserts.insert(batch, NewJob.unclaimed(tick.job(), null), _ -> {});
+        intake.insertion(List.of(new NewJob(tick.job(), null))).addTo(batch);
       }
     }
     return ours;
@@ -226,8 +224,16 @@ public final class SqlScheduleStore implements ScheduleStore {
 
   @Override
   public boolean run(Schedule schedule, JobEvent.Submitted job) {
-    var stored = jobWriter.enqueueIf(job, null, batch -> recordJob(batch, schedule, job.job()));
-    return StoreFailures.await(stored, WRITE_TIMEOUT).isPresent();
+    List<NewJob> jobs = List.of(new NewJob(job, null));
+    GroupWriter.Call<Boolean> run =
+        batch -> {
+          boolean isRecorded = recordJob(batch, schedule, job.job());
+          intake.insertion(isRecorded ? jobs : List.of()).addTo(batch);
+          return isRecorded;
+        };
+    boolean isStored = StoreFailures.await(database.writer().call(run), WRITE_TIMEOUT);
+    intake.committed(isStored ? jobs : List.of());
+    return isStored;
   }
 
   private boolean recordJob(WriteBatch batch, Schedule schedule, JobId job) throws SQLException {

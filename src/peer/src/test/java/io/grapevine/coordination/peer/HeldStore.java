@@ -6,6 +6,7 @@ import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.store.InMemoryJobStore;
 import io.grapevine.coordination.store.JobPage;
 import io.grapevine.coordination.store.JobQuery;
+import io.grapevine.coordination.store.NewJob;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
@@ -13,7 +14,9 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.data.DamagedDataException;
 import io.grapevine.scheduler.SchedulerEffect.Claim;
+import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
+import io.grapevine.testing.Intakes;
 import io.grapevine.testing.StubJobStore;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -61,7 +64,7 @@ final class HeldStore implements StubJobStore {
 
   /** What a restarted requester finds. */
   synchronized HeldStore finding(List<JobEvent> history) {
-    admit((JobEvent.Submitted) history.getFirst(), null, null).join();
+    Intakes.admit(this, (JobEvent.Submitted) history.getFirst(), null, null).join();
     for (JobEvent event : history.subList(1, history.size())) {
       var _ = kept.append(event, null);
     }
@@ -167,49 +170,43 @@ final class HeldStore implements StubJobStore {
   }
 
   @Override
-  public synchronized CompletableFuture<Submission> admit(
-      JobEvent.Submitted event, JobRequest.@Nullable Key key, JobEvent.@Nullable Awarded award) {
-    return store(() -> kept.admit(event, key, award));
+  public synchronized CompletableFuture<SchedulerEvent.Claimed> add(NewJob job, Claim claim) {
+    return store(() -> kept.add(job, unlessHeld(claim)));
   }
 
   @Override
-  public CompletableFuture<List<JobId>> enqueueAll(
-      List<JobEvent.Submitted> events, List<JobRequest.Key> keys) {
-    return kept.enqueueAll(events, keys);
+  public CompletableFuture<List<JobId>> add(List<NewJob> jobs) {
+    return store(() -> kept.add(jobs));
   }
 
-  @Override
-  public CompletableFuture<Submission> enqueue(
-      JobEvent.Submitted event, JobRequest.@Nullable Key key) {
-    return store(() -> kept.enqueue(event, key));
-  }
-
-  private synchronized CompletableFuture<Submission> store(
-      Supplier<CompletableFuture<Submission>> write) {
+  private synchronized <T> CompletableFuture<T> store(Supplier<CompletableFuture<T>> write) {
     if (admissions == Admissions.WAIT) {
       return nextAdmissions().thenCompose(_ -> store(write));
     }
     if (admissions == Admissions.FAIL) {
       return CompletableFuture.failedFuture(new StoreAccessException("the disk is full"));
     }
-    CompletableFuture<Submission> admission = write.get();
+    CompletableFuture<T> admission = write.get();
     return admissions == Admissions.FAIL_THOUGH_KEPT
         ? CompletableFuture.failedFuture(new StoreAccessException("the database fell silent"))
         : admission;
   }
 
-  /** While awards are held, a claim leaves them to the scheduler, as it does for a retry. */
   @Override
   public synchronized void claim(Claim claim) {
+    kept.claim(unlessHeld(claim));
+  }
+
+  /** While awards are held, a claim leaves them to the scheduler, as it does for a retry. */
+  private Claim unlessHeld(Claim claim) {
     boolean awards = claim.awards() && !holding.test(JobEvent.Awarded.class);
-    kept.claim(
-        new Claim(
-            claim.lane(),
-            claim.requester(),
-            claim.sample(),
-            claim.grants(),
-            awards,
-            claim.maxPayloadSize()));
+    return new Claim(
+        claim.lane(),
+        claim.requester(),
+        claim.sample(),
+        claim.grants(),
+        awards,
+        claim.maxPayloadSize());
   }
 
   @Override

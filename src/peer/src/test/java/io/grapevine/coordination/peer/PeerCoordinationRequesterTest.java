@@ -27,6 +27,7 @@ import io.grapevine.ledger.OutcomeQuery;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.testing.CoordinationSamples;
+import io.grapevine.testing.Intakes;
 import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -168,7 +169,7 @@ class PeerCoordinationRequesterTest {
     JobStore shared = new InMemoryJobStore();
     bench.close();
     bench = new PeerFixture(PeerFixture.bounds(1, Duration.ZERO), setup -> setup.store(shared));
-    shared.admit(CoordinationSamples.submitted(7), null, null).join();
+    Intakes.admit(shared, CoordinationSamples.submitted(7), null, null).join();
     FutureTask<Optional<Job>> waiting =
         new FutureTask<>(() -> bench.peer.await(job(7), Duration.ofHours(1)));
     Thread thread = Thread.ofPlatform().daemon().start(waiting);

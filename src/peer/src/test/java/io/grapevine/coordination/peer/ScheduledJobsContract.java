@@ -1216,21 +1216,21 @@ abstract class ScheduledJobsContract {
     Admission admission = requester.peer.admission();
     JobId first = cancelled(at(HOUR));
     JobId second = cancelled(at(HOUR));
-    Submission unavailable = SchedulerDriver.unavailable(StoreFault.UNAVAILABLE);
-    assertThat(admission.admit(request("ada", after(first)), (_, _) -> unavailable))
+    Submission unavailable = Submitter.unavailable(StoreFault.UNAVAILABLE);
+    assertThat(admission.admit(request("ada", after(first)), _ -> unavailable))
         .isEqualTo(unavailable);
 
     Submission single =
         admission.admit(
             request("ada", after(first)),
-            (_, _) -> {
+            _ -> {
               deleteBehindTheCache(first);
               return unavailable;
             });
     BulkSubmission bulk =
         admission.admitAll(
             List.of(request("ada", at(HOUR)), request("ada", after(second))),
-            (_, _) -> {
+            _ -> {
               deleteBehindTheCache(second);
               return Optional.of(new BulkSubmission.Refused(0, unavailable));
             });

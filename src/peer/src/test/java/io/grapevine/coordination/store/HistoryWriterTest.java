@@ -14,6 +14,7 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.selection.ReservationId;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent;
+import io.grapevine.testing.Intakes;
 import io.grapevine.testing.JobSamples;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +27,7 @@ class HistoryWriterTest {
 
   @Test
   void entryThatTheStoreDoesNotAcceptIsAnswered() {
-    writer.admit(1, submitted(1), null, null).join();
+    Intakes.admit(store, submitted(1), null, null).join();
     writer.write(List.of(new SchedulerEffect.Write(2, concluded(refused(job(1), SELF)), null)));
     JobEvent.Awarded late =
         new JobEvent.Awarded(
@@ -43,8 +44,6 @@ class HistoryWriterTest {
     writer.write(List.of(new SchedulerEffect.Write(3, late, null)));
     assertThat(answers)
         .containsExactly(
-            new SchedulerEvent.Stored(job(1), 1),
-            new SchedulerEvent.Stored(job(1), 2),
-            new SchedulerEvent.StoreFailed(job(1), 3));
+            new SchedulerEvent.Stored(job(1), 2), new SchedulerEvent.StoreFailed(job(1), 3));
   }
 }

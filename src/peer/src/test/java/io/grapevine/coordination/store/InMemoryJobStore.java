@@ -72,47 +72,41 @@ public final class InMemoryJobStore implements StubJobStore {
   }
 
   @Override
-  public synchronized CompletableFuture<Submission> admit(
-      JobEvent.Submitted event, JobRequest.@Nullable Key key, JobEvent.@Nullable Awarded award) {
-    Optional<Submission> earlier =
-        key == null ? Optional.empty() : recall(key, event.spec()::withId);
-    if (earlier.isPresent()) {
-      return CompletableFuture.completedFuture(earlier.get());
+  public synchronized CompletableFuture<SchedulerEvent.Claimed> add(NewJob job, Claim claim) {
+    return insert(job)
+        .thenApply(
+            id -> {
+              claim.historyOf(job.entry()).stream().skip(1).forEach(it -> append(it, null).join());
+              var stored = new SchedulerEvent.Recovered(history(id));
+              return new SchedulerEvent.Claimed(
+                  claim.lane(), List.of(stored), SchedulerEvent.Claimed.Rest.NONE);
+            });
+  }
+
+  @Override
+  public synchronized CompletableFuture<List<JobId>> add(List<NewJob> jobs) {
+    CompletableFuture<Void> all = CompletableFuture.completedFuture(null);
+    for (NewJob job : jobs) {
+      all = all.thenCompose(_ -> insert(job)).thenAccept(this::addToLane);
     }
-    JobInMemory file = new JobInMemory(event);
-    if (files.putIfAbsent(event.job(), file) != null) {
+    return all.thenApply(_ -> jobs.stream().map(it -> it.spec().id()).toList());
+  }
+
+  private CompletableFuture<JobId> insert(NewJob job) {
+    JobId id = job.spec().id();
+    JobRequest.Key key = job.key();
+    if (key != null && recall(key, job.spec()::withId).isPresent()) {
+      return CompletableFuture.failedFuture(new KeyTakenException());
+    }
+    if (files.putIfAbsent(id, new JobInMemory(job.entry())) != null) {
       return CompletableFuture.failedFuture(
-          new IllegalStateException("job " + event.job() + " is in the store already"));
+          new IllegalStateException("job " + id + " is in the store already"));
     }
-    deadlines.put(event.job(), System.nanoTime() + event.spec().timeout().toNanos());
+    deadlines.put(id, System.nanoTime() + job.spec().timeout().toNanos());
     if (key != null) {
-      keys.put(key.value(), new KeyUse(key, event.job()));
+      keys.put(key.value(), new KeyUse(key, id));
     }
-
-    if (award != null) {
-      file.append(award, null);
-    }
-    return CompletableFuture.completedFuture(new Submission.Accepted(Job.submitted(event)));
-  }
-
-  @Override
-  public synchronized CompletableFuture<List<JobId>> enqueueAll(
-      List<JobEvent.Submitted> events, List<JobRequest.Key> keys) {
-    if (!keys.isEmpty()) {
-      throw new UnsupportedOperationException("only the SQL store has keys for several jobs");
-    }
-    events.forEach(event -> enqueue(event, null).join());
-    return CompletableFuture.completedFuture(events.stream().map(JobEvent::job).toList());
-  }
-
-  @Override
-  public synchronized CompletableFuture<Submission> enqueue(
-      JobEvent.Submitted event, JobRequest.@Nullable Key key) {
-    CompletableFuture<Submission> answer = admit(event, key, null);
-    if (!answer.isCompletedExceptionally() && answer.join() instanceof Submission.Accepted) {
-      addToLane(event.job());
-    }
-    return answer;
+    return CompletableFuture.completedFuture(id);
   }
 
   private void addToLane(JobId id) {

@@ -11,6 +11,7 @@ import io.grapevine.job.AttemptId;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.Progress;
 import io.grapevine.testing.CoordinationSamples;
+import io.grapevine.testing.Intakes;
 import org.junit.jupiter.api.Test;
 
 class InMemoryJobStoreTest extends JobStoreContract {
@@ -22,7 +23,7 @@ class InMemoryJobStoreTest extends JobStoreContract {
   @Test
   void longHistoryHasNoFurtherProgressButTheOutcome() {
     InMemoryJobStore store = new InMemoryJobStore();
-    store.admit(submitted(1), null, null).join();
+    Intakes.admit(store, submitted(1), null, null).join();
     for (int i = 0; i < 2 * JobStore.MAX_HISTORY; i++) {
       store
           .append(

@@ -24,7 +24,10 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.data.Digest;
+import io.grapevine.scheduler.SchedulerEffect.Claim;
+import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.testing.CoordinationSamples;
+import io.grapevine.testing.Intakes;
 import io.grapevine.testing.JobSamples;
 import java.util.ArrayList;
 import java.util.List;
@@ -61,7 +64,7 @@ public abstract class JobStoreContract {
 
   @Test
   void admittedJobIsFound() {
-    assertThat(store.admit(submitted(1), null, null).join())
+    assertThat(Intakes.admit(store, submitted(1), null, null).join())
         .isEqualTo(new Submission.Accepted(Job.submitted(submitted(1))));
     assertThat(store.find(job(1))).contains(Job.submitted(submitted(1)));
     assertThat(store.history(job(1))).containsExactly(submitted(1));
@@ -73,9 +76,14 @@ public abstract class JobStoreContract {
     List<JobEvent> later = historyOfASuccess(content("done"));
     var award = (JobEvent.Awarded) later.getFirst();
 
-    store.admit(submitted(1), null, award).join();
+    Claim claim = Intakes.claimOf(submitted(1), award);
 
-    assertThat(store.history(job(1))).hasSize(2).endsWith(award);
+    var answer = store.add(new NewJob(submitted(1), null), claim).join();
+
+    assertThat(store.history(job(1))).hasSize(2).isEqualTo(claim.historyOf(submitted(1)));
+    assertThat(answer.jobs())
+        .singleElement()
+        .returns(store.history(job(1)), SchedulerEvent.Recovered::history);
     assertThat(store.find(job(1)).orElseThrow().worker()).isEqualTo(peer(1));
   }
 
@@ -93,7 +101,7 @@ public abstract class JobStoreContract {
   void entryThatIsAppendedDuringTheAdmissionIsWrittenAfterIt() {
     List<CompletableFuture<Void>> entries = new ArrayList<>();
     for (int i = 1; i <= 50; i++) {
-      var admission = store.admit(submitted(i), null, null);
+      var admission = Intakes.admit(store, submitted(i), null, null);
       var entry = store.append(concluded(refused(job(i), SELF)), null);
       entries.add(entry.thenRun(() -> assertThat(admission).isCompleted()));
     }
@@ -106,7 +114,7 @@ public abstract class JobStoreContract {
 
   @Test
   void jobHasTheStateAfterItsHistory() {
-    store.admit(submitted(1), null, null).join();
+    Intakes.admit(store, submitted(1), null, null).join();
     Content result = content("done");
     List<JobEvent> later = historyOfASuccess(result);
     later.forEach(
@@ -123,22 +131,22 @@ public abstract class JobStoreContract {
   @Test
   void sameKeyAndRequestGiveTheSameJob() {
     assertThat(store.recall(KEY, submitted(1).spec()::withId)).isEmpty();
-    store.admit(submitted(1), KEY, null).join();
+    Intakes.admit(store, submitted(1), KEY, null).join();
     Job first = store.find(job(1)).orElseThrow();
     assertThat(store.recall(KEY, submitted(1).spec()::withId))
         .contains(new Submission.Repeated(first));
-    assertThat(store.admit(submitted(2), KEY, null).join())
+    assertThat(Intakes.admit(store, submitted(2), KEY, null).join())
         .isEqualTo(new Submission.Repeated(first));
     assertThat(store.find(job(2))).isEmpty();
   }
 
   @Test
   void sameKeyWithAnotherRequestIsAConflict() {
-    store.admit(submitted(1), KEY, null).join();
+    Intakes.admit(store, submitted(1), KEY, null).join();
     JobRequest.Key other = new JobRequest.Key(KEY.value(), Digest.of(new byte[] {2}));
     assertThat(store.recall(other, submitted(1).spec()::withId))
         .contains(new Submission.KeyConflict(job(1)));
-    assertThat(store.admit(submitted(2), other, null).join())
+    assertThat(Intakes.admit(store, submitted(2), other, null).join())
         .isEqualTo(new Submission.KeyConflict(job(1)));
     assertThat(store.find(job(2))).isEmpty();
   }
@@ -148,7 +156,7 @@ public abstract class JobStoreContract {
     List<Callable<Submission>> racers = new ArrayList<>();
     for (int i = 0; i < 16; i++) {
       int number = i;
-      racers.add(() -> store.admit(submitted(number), KEY, null).join());
+      racers.add(() -> Intakes.admit(store, submitted(number), KEY, null).join());
     }
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       List<Submission> answers = new ArrayList<>();
@@ -163,7 +171,7 @@ public abstract class JobStoreContract {
   @Test
   void pagesHaveTheNewestJobsFirst() {
     for (int i = 1; i <= 5; i++) {
-      store.admit(submitted(i), null, null).join();
+      Intakes.admit(store, submitted(i), null, null).join();
     }
     JobPage first = store.list(query(Map.of(), null, null, 2));
     assertThat(ids(first)).containsExactly(job(5), job(4));
@@ -176,15 +184,15 @@ public abstract class JobStoreContract {
 
   @Test
   void fullLastPageHasNoNextPage() {
-    store.admit(submitted(1), null, null).join();
+    Intakes.admit(store, submitted(1), null, null).join();
     assertThat(store.list(query(Map.of(), null, null, 1)).next()).isNull();
   }
 
   @Test
   void listFiltersByLabelAndStatus() {
-    store.admit(submitted(1, Map.of("team", "a", "env", "test")), null, null).join();
-    store.admit(submitted(2, Map.of("team", "b")), null, null).join();
-    store.admit(submitted(3, Map.of("team", "a")), null, null).join();
+    Intakes.admit(store, submitted(1, Map.of("team", "a", "env", "test")), null, null).join();
+    Intakes.admit(store, submitted(2, Map.of("team", "b")), null, null).join();
+    Intakes.admit(store, submitted(3, Map.of("team", "a")), null, null).join();
     store.append(concluded(refused(job(3), SELF)), null).join();
     assertThat(ids(store.list(query(Map.of("team", "a"), null, null, 10))))
         .containsExactly(job(3), job(1));
@@ -194,10 +202,10 @@ public abstract class JobStoreContract {
 
   @Test
   void pageOfAClientIsFullOfItsOwnJobs() {
-    store.admit(submittedBy(1, "ada"), null, null).join();
-    store.admit(submittedBy(2, "ada"), null, null).join();
-    store.admit(submittedBy(3, "adam"), null, null).join();
-    store.admit(submittedBy(4, "ben"), null, null).join();
+    Intakes.admit(store, submittedBy(1, "ada"), null, null).join();
+    Intakes.admit(store, submittedBy(2, "ada"), null, null).join();
+    Intakes.admit(store, submittedBy(3, "adam"), null, null).join();
+    Intakes.admit(store, submittedBy(4, "ben"), null, null).join();
     assertThat(ids(store.list(ofClient("ada")))).containsExactly(job(2), job(1));
   }
 
@@ -214,11 +222,11 @@ public abstract class JobStoreContract {
 
   @Test
   void pageHasJobsAndBatchesButNoChildren() {
-    store.admit(submitted(1), null, null).join();
-    store.admit(CoordinationSamples.submittedIn(2, job(2)), null, null).join();
-    store.admit(CoordinationSamples.submittedIn(3, job(2)), null, null).join();
-    store.admit(CoordinationSamples.submittedIn(4, job(5)), null, null).join();
-    store.admit(CoordinationSamples.submittedIn(5, job(5)), null, null).join();
+    Intakes.admit(store, submitted(1), null, null).join();
+    Intakes.admit(store, CoordinationSamples.submittedIn(2, job(2)), null, null).join();
+    Intakes.admit(store, CoordinationSamples.submittedIn(3, job(2)), null, null).join();
+    Intakes.admit(store, CoordinationSamples.submittedIn(4, job(5)), null, null).join();
+    Intakes.admit(store, CoordinationSamples.submittedIn(5, job(5)), null, null).join();
     assertThat(ids(store.list(inScope(new JobQuery.Scope.Jobs()))))
         .containsExactly(job(5), job(2), job(1));
   }

@@ -18,6 +18,7 @@ import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.UnreliableConnections;
 import io.grapevine.storage.sql.UnreliableConnections.Fault;
+import io.grapevine.testing.Intakes;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -76,7 +77,7 @@ class BrokenConnectionTest {
       number++;
       JobRequest.Key key = new JobRequest.Key("k" + number, Digest.of(new byte[] {1}));
       unreliable.breakNext(fault, 1);
-      assertThat(store.admit(submitted(number), key, null).join())
+      assertThat(Intakes.admit(store, submitted(number), key, null).join())
           .isInstanceOf(Submission.Accepted.class);
       List<JobEvent> expected = new ArrayList<>(List.of(submitted(number)));
       for (JobEvent event : StoredJobs.success(number, content("done"))) {
@@ -97,7 +98,7 @@ class BrokenConnectionTest {
 
   @Test
   void storeFailsDuringALongOutageAndRecoversFromTheDatabase() {
-    store.admit(submitted(1), KEY, null).join();
+    Intakes.admit(store, submitted(1), KEY, null).join();
     List<JobEvent> later = StoredJobs.success(1, content("done"));
     store.append(later.get(0), null).join();
     unreliable.breakNext(Fault.AFTER, Integer.MAX_VALUE);
@@ -105,13 +106,13 @@ class BrokenConnectionTest {
         .hasCauseInstanceOf(StoreAccessException.class);
     assertThat(store.health().works()).isFalse();
     assertThat(store.health().detail()).isNotBlank();
-    assertThatThrownBy(() -> store.admit(submitted(2), null, null).join())
+    assertThatThrownBy(() -> Intakes.admit(store, submitted(2), null, null).join())
         .hasCauseInstanceOf(StoreAccessException.class);
     unreliable.mend();
     assertThatThrownBy(() -> store.append(later.get(2), null).join())
         .as("nothing is kept behind a gap")
         .hasCauseInstanceOf(StoreAccessException.class);
-    store.admit(submitted(3), null, null).join();
+    Intakes.admit(store, submitted(3), null, null).join();
     assertThat(store.health()).isEqualTo(JobStore.Health.FINE);
     List<JobEvent> stored =
         store.unfinished().stream()
@@ -128,7 +129,7 @@ class BrokenConnectionTest {
   @Test
   void admissionThatFailedBeforeTheCommitIsNotStored() {
     unreliable.breakNext(Fault.BEFORE, Integer.MAX_VALUE);
-    var admission = store.admit(submitted(1), KEY, null);
+    var admission = Intakes.admit(store, submitted(1), KEY, null);
     var entry = store.append(StoredJobs.refused(1), null);
     assertThatThrownBy(admission::join).hasCauseInstanceOf(StoreAccessException.class);
     assertThatThrownBy(entry::join)
@@ -136,7 +137,8 @@ class BrokenConnectionTest {
         .hasCauseInstanceOf(StoreAccessException.class);
     unreliable.mend();
     assertThat(store.recall(KEY, submitted(1).spec()::withId)).isEmpty();
-    assertThat(store.admit(submitted(2), KEY, null).join()).isInstanceOf(Submission.Accepted.class);
+    assertThat(Intakes.admit(store, submitted(2), KEY, null).join())
+        .isInstanceOf(Submission.Accepted.class);
     assertThat(store.find(job(1))).isEmpty();
   }
 }

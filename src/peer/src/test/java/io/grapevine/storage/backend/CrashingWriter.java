@@ -5,6 +5,7 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.storage.jobs.SqlJobStore;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
+import io.grapevine.testing.Intakes;
 import io.grapevine.testing.JobSamples;
 import java.time.InstantSource;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -35,7 +36,7 @@ final class CrashingWriter {
     Content result = JobSamples.content("done");
     while (true) {
       int number = numbers.incrementAndGet();
-      store.admit(StoredJobs.submitted(number), null, null).join();
+      Intakes.admit(store, StoredJobs.submitted(number), null, null).join();
       say(ADMITTED, number);
       for (JobEvent event : StoredJobs.success(number, result)) {
         var durable = store.append(event, event instanceof JobEvent.Concluded ? result : null);

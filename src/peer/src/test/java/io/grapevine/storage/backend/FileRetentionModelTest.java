@@ -40,6 +40,7 @@ import io.grapevine.storage.queue.Promotion;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
+import io.grapevine.testing.Intakes;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.Randomised;
 import io.grapevine.work.runner.HandlerCatalog;
@@ -220,7 +221,7 @@ class FileRetentionModelTest {
     private Node submit(String client, Content payload, @Nullable JobId retryOf) {
       JobEvent.Submitted event = submission(client, payload, null, retryOf);
       var _ = store.keep(event.job(), payload);
-      store.enqueue(event, null).join();
+      Intakes.enqueue(store, event, null).join();
       return model.add(event.spec());
     }
 

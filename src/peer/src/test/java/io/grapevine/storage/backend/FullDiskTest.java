@@ -21,6 +21,7 @@ import io.grapevine.storage.jobs.SqlJobStore;
 import io.grapevine.storage.rows.JobTables;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
+import io.grapevine.testing.Intakes;
 import io.grapevine.testing.JobSamples;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -67,7 +68,7 @@ class FullDiskTest {
     while (refusal == null && number < 1_000) {
       number++;
       try {
-        store.admit(large(number), null, null).join();
+        Intakes.admit(store, large(number), null, null).join();
       } catch (CompletionException full) {
         refusal = full.getCause();
       }
@@ -83,17 +84,17 @@ class FullDiskTest {
     }
     assertThat(store.find(job(number))).isEmpty();
     int refused = number;
-    assertThatThrownBy(() -> store.admit(large(refused), null, null).join())
+    assertThatThrownBy(() -> Intakes.admit(store, large(refused), null, null).join())
         .hasCauseInstanceOf(StoreAccessException.class);
     mayHavePages(100_000);
-    store.admit(large(number), null, null).join();
+    Intakes.admit(store, large(number), null, null).join();
     assertThat(store.health()).isEqualTo(JobStore.Health.FINE);
     assertThat(store.unfinished()).hasSize(number);
   }
 
   @Test
   void logIsDroppedInsideTheReserve() {
-    store.admit(StoredJobs.submitted(1), null, null).join();
+    Intakes.admit(store, StoredJobs.submitted(1), null, null).join();
     AttemptId attempt = new AttemptId(job(1), 1);
     LogPiece kept = new LogPiece(4, JobSamples.content("kept").bytes());
 
@@ -110,7 +111,7 @@ class FullDiskTest {
   void waitingJobIsNotClaimedUntilTheDiskAllowsStarts() {
     RecordingOwner owner = new RecordingOwner();
     store.own(owner);
-    store.enqueue(StoredJobs.submitted(1), null).join();
+    Intakes.enqueue(store, StoredJobs.submitted(1), null).join();
     var claim = StoredJobs.claim(Lanes.of(StoredJobs.submitted(1).spec()), 1);
 
     leaveMebibytesFree(7);

@@ -45,6 +45,7 @@ import io.grapevine.storage.rows.JobTables;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.TestSql;
+import io.grapevine.testing.Intakes;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.Runners;
 import io.grapevine.testing.Settings;
@@ -617,7 +618,7 @@ abstract class JobFilesContract {
     reached.join();
 
     // The job and the deletion wait behind the gate, and so share the next transaction.
-    var write = store.enqueue(waiting(1, kept), null);
+    var write = Intakes.enqueue(store, waiting(1, kept), null);
     Thread deletion = Thread.ofPlatform().start(() -> database.blobs().deleteUnused(() -> true));
     JobTreesContract.await(() -> deletion.getState() == Thread.State.WAITING);
     gate.complete(null);
@@ -635,7 +636,7 @@ abstract class JobFilesContract {
     expireProtection();
     assertThat(retain()).isEmpty();
 
-    assertThatThrownBy(store.enqueue(waiting(1, kept), null)::join)
+    assertThatThrownBy(Intakes.enqueue(store, waiting(1, kept), null)::join)
         .hasStackTraceContaining("is missing");
     assertThat(store.find(JobSamples.job(1))).isEmpty();
   }

@@ -3,14 +3,15 @@ package io.grapevine.storage.backend;
 import static java.util.Objects.requireNonNull;
 
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.store.NewJob;
 import io.grapevine.job.JobEvent;
 import io.grapevine.ledger.Payee;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.JobStoreConfig;
+import io.grapevine.storage.jobs.JobRelay;
 import io.grapevine.storage.jobs.SqlJobStore;
 import io.grapevine.storage.maintenance.FileRetention;
 import io.grapevine.storage.maintenance.ResultsQuota;
-import io.grapevine.storage.rows.JobInserts.NewJob;
 import io.grapevine.storage.rows.JobTables;
 import io.grapevine.storage.sql.Database;
 import java.time.Duration;
@@ -78,10 +79,7 @@ public final class JobStores {
 
   /** Stores a job as an outbox does. */
   static void relay(SqlJobStore store, JobEvent.Submitted job, JobRequest.@Nullable Key key) {
-    var _ =
-        store
-            .relay()
-            .store(store.relay().epoch(), List.of(NewJob.unclaimed(job, key)))
-            .orElseThrow();
+    JobRelay relay = storageOf(store).intake().relay();
+    var _ = relay.store(relay.epoch(), List.of(new NewJob(job, key))).orElseThrow();
   }
 }

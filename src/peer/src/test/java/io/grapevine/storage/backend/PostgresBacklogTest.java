@@ -20,6 +20,7 @@ import io.grapevine.storage.sql.Dialect;
 import io.grapevine.storage.sql.Statements;
 import io.grapevine.storage.sql.TestPostgres;
 import io.grapevine.storage.sql.TestSql;
+import io.grapevine.testing.Intakes;
 import io.grapevine.testing.JobSamples;
 import java.io.IOException;
 import java.time.Duration;
@@ -379,7 +380,7 @@ class PostgresBacklogTest {
     Content result = JobSamples.content("done");
     try (SqlJobStore store = JobStores.open(database, SELF, config, clock)) {
       RecordingOwner owner = new RecordingOwner();
-      store.enqueue(job, null).join();
+      Intakes.enqueue(store, job, null).join();
       store.own(owner);
       owner.await(LanesSeen.class, seen -> seen.lanes().stream().anyMatch(it -> it.lane() == lane));
       store.claim(StoredJobs.claimWithoutAwards(lane, 1));

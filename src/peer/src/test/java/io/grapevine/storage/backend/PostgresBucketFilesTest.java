@@ -2,12 +2,14 @@ package io.grapevine.storage.backend;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.coordination.store.NewJob;
 import io.grapevine.storage.sql.TestPostgres;
 import io.grapevine.storage.sql.TestSql;
 import io.grapevine.testing.JobSamples;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class PostgresBucketFilesTest extends BucketFilesContract {
@@ -22,7 +24,10 @@ class PostgresBucketFilesTest extends BucketFilesContract {
   void fileInTheTransactionOfAnApplicationStaysInTheDatabase() throws SQLException {
     try (Connection connection = DriverManager.getConnection(url)) {
       connection.setAutoCommit(false);
-      var _ = store.insertWith(connection, waiting(1, file("a")), null);
+      var _ =
+          JobStores.storageOf(store)
+              .intake()
+              .add(connection, List.of(new NewJob(waiting(1, file("a")), null)));
       connection.commit();
     }
 

@@ -3,6 +3,7 @@ package io.grapevine.storage.backend;
 import static io.grapevine.storage.backend.JobStores.storageOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.coordination.store.NewJob;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.data.Blob;
@@ -61,9 +62,18 @@ class PostgresJobFilesTest extends JobFilesContract {
     try (Connection first = begin();
         Connection second = begin();
         Connection undone = begin()) {
-      var _ = store.insertWith(first, waiting(1, file("a")), null);
-      var _ = store.insertWith(second, waiting(2, file("a")), null);
-      var _ = store.insertWith(undone, waiting(3, file("a")), null);
+      var _ =
+          JobStores.storageOf(store)
+              .intake()
+              .add(first, List.of(new NewJob(waiting(1, file("a")), null)));
+      var _ =
+          JobStores.storageOf(store)
+              .intake()
+              .add(second, List.of(new NewJob(waiting(2, file("a")), null)));
+      var _ =
+          JobStores.storageOf(store)
+              .intake()
+              .add(undone, List.of(new NewJob(waiting(3, file("a")), null)));
 
       delete(run("ada", "a", file("a")));
       delete(earlier);

@@ -20,6 +20,7 @@ import io.grapevine.storage.sql.GroupWriter;
 import io.grapevine.storage.sql.TestPostgres;
 import io.grapevine.storage.sql.TestSql;
 import io.grapevine.storage.sql.Write;
+import io.grapevine.testing.Intakes;
 import io.grapevine.testing.JobSamples;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -67,7 +68,7 @@ class PostgresJobStoreTest extends SqlJobStoreContract {
                 InstantSource.fixed(JobSamples.START))) {
       snapshot.execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1");
       IntStream.rangeClosed(1, jobs)
-          .mapToObj(number -> store.enqueue(StoredJobs.submitted(number), null))
+          .mapToObj(number -> Intakes.enqueue(store, StoredJobs.submitted(number), null))
           .toList()
           .forEach(CompletableFuture::join);
       RecordingOwner owner = new RecordingOwner();
@@ -140,7 +141,7 @@ class PostgresJobStoreTest extends SqlJobStoreContract {
     SqlJobStore store = reopened();
     JobEvent.Submitted job =
         StoredJobs.submitted(1, "ada", options -> options.labels(Map.of("team", "search")));
-    store.enqueue(job, null).join();
+    Intakes.enqueue(store, job, null).join();
 
     assertThat(
             TestSql.reads(storageOf(store).database())
@@ -161,7 +162,7 @@ class PostgresJobStoreTest extends SqlJobStoreContract {
   @Test
   void jobWhoseWriteIsRejectedFailsWithAReason() {
     SqlJobStore store = reopened();
-    store.admit(StoredJobs.submitted(1), null, null).join();
+    Intakes.admit(store, StoredJobs.submitted(1), null, null).join();
     storageOf(store)
         .database()
         .writer()

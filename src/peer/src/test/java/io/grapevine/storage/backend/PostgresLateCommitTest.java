@@ -12,6 +12,7 @@ import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.GroupWriter.ConnectionFactory;
 import io.grapevine.storage.sql.TestPostgres;
+import io.grapevine.testing.Intakes;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
@@ -51,9 +52,9 @@ class PostgresLateCommitTest {
         SqlJobStore store =
             JobStores.open(database, StoredJobs.SELF, StoredJobs.CONFIG, InstantSource.system())) {
       cuts = true;
-      assertThatThrownBy(() -> store.admit(submitted(1), null, null).join())
+      assertThatThrownBy(() -> Intakes.admit(store, submitted(1), null, null).join())
           .hasCauseInstanceOf(StoreAccessException.class);
-      store.admit(submitted(2), null, null).join();
+      Intakes.admit(store, submitted(2), null, null).join();
       assertThat(store.health().works()).isTrue();
 
       CompletableFuture<List<List<JobEvent>>> unfinished =

@@ -27,6 +27,7 @@ import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.TestPostgres;
 import io.grapevine.storage.sql.TestSql;
+import io.grapevine.testing.Intakes;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
@@ -79,14 +80,14 @@ class PostgresLockedRowsTest {
   @Test
   void lockedHeadOfAConcurrencyKeyIsNotOvertakenAndHoldsUpNoOtherKey() throws SQLException {
     for (int number = 1; number <= 3; number++) {
-      store.enqueue(keyed(number, "a"), null).join();
+      Intakes.enqueue(store, keyed(number, "a"), null).join();
     }
     promote();
     assertThat(jobs(READY)).containsExactly(job(1));
     String end =
         "UPDATE jobs SET waits_for = NULL, outcome = 'FAILED', finished_at = 1 WHERE " + READY;
     database.writer().submit(rows -> rows.execute(TestSql.of(rows, end))).join();
-    store.enqueue(keyed(4, "b"), null).join();
+    Intakes.enqueue(store, keyed(4, "b"), null).join();
 
     lock(2);
     promote();
@@ -124,7 +125,7 @@ class PostgresLockedRowsTest {
             .mapToObj(i -> submitted(i, "ada", options -> options.afterAny(List.of(job(1)))))
             .toList();
 
-    assertThat(store.enqueueAll(moreThanOnePass, List.of()).join()).hasSize(600);
+    assertThat(Intakes.enqueueAll(store, moreThanOnePass).join()).hasSize(600);
     relay(store, submitted(700, "ada", options -> options.afterAny(List.of(job(2)))), null);
     assertThat(List.of(promote(), promote(), promote()))
         .as("passes follow each other only until all arrivals were tried")
@@ -178,7 +179,7 @@ class PostgresLockedRowsTest {
   void successorInsertedInTheTransactionOfAPromotionPassIsPromotedByTheNextPass() {
     finish(submitted(1), 1);
     var entry = submitted(2, "ada", options -> options.afterAny(List.of(job(1))));
-    var row = new JobInserts.NewJob(Job.submitted(entry), HistoryText.line(0, entry), null, false);
+    var row = new JobInserts.Row(Job.submitted(entry), HistoryText.line(0, entry), null, false);
 
     database
         .writer()
@@ -198,7 +199,7 @@ class PostgresLockedRowsTest {
   }
 
   private void finish(JobEvent.Submitted job, int number) {
-    store.admit(job, null, null).join();
+    Intakes.admit(store, job, null, null).join();
     store.append(refused(number), null).join();
   }
 

@@ -14,6 +14,7 @@ import io.grapevine.storage.jobs.SqlJobStore;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.PostgresServer;
+import io.grapevine.testing.Intakes;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -46,10 +47,10 @@ class PostgresOutageTest {
         SqlJobStore store =
             JobStores.open(database, StoredJobs.SELF, bounds, InstantSource.system())) {
       store.own(new Unconcerned());
-      store.admit(submitted(1), null, null).join();
-      store.admit(submitted(2), null, null).join();
+      Intakes.admit(store, submitted(1), null, null).join();
+      Intakes.admit(store, submitted(2), null, null).join();
       server.crash();
-      assertThatThrownBy(() -> store.admit(submitted(3), null, null).join())
+      assertThatThrownBy(() -> Intakes.admit(store, submitted(3), null, null).join())
           .hasCauseInstanceOf(StoreAccessException.class)
           .hasMessageContaining("store");
       assertThatThrownBy(() -> store.append(StoredJobs.refused(1), null).join())
@@ -67,7 +68,7 @@ class PostgresOutageTest {
       await().atMost(Duration.ofSeconds(30)).until(() -> store.health().works());
       assertThat(store.unfinished()).containsExactly(List.of(submitted(1)), List.of(submitted(2)));
       store.append(StoredJobs.refused(1), null).join();
-      store.admit(submitted(3), null, null).join();
+      Intakes.admit(store, submitted(3), null, null).join();
       assertThat(store.find(job(99))).isEmpty();
     } finally {
       server.close();

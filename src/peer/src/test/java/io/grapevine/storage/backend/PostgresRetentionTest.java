@@ -12,6 +12,7 @@ import io.grapevine.storage.jobs.SqlJobStore;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.TestPostgres;
+import io.grapevine.testing.Intakes;
 import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -31,7 +32,7 @@ class PostgresRetentionTest extends RetentionTest {
   @Test
   void jobThatAnotherRequesterDeletesLeavesTheCache() {
     JobStoreConfig keepNone = JobStores.config(Duration.ZERO, 20, 1 << 20, LEASE);
-    store.admit(submitted(1), null, null).join();
+    Intakes.admit(store, submitted(1), null, null).join();
     store.append(refused(1), null).join();
     InstantSource later =
         InstantSource.offset(InstantSource.fixed(JobSamples.START), LONG.plus(LONG));

@@ -20,6 +20,7 @@ import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.TestPostgres;
 import io.grapevine.storage.sql.TestSql;
+import io.grapevine.testing.Intakes;
 import io.grapevine.testing.JobSamples;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -80,7 +81,7 @@ class PostgresRoundTripsTest {
       statements.set(0);
 
       if (kind != Kind.ARRIVALS) {
-        store.enqueueAll(jobs, List.of()).join();
+        Intakes.enqueueAll(store, jobs).join();
       }
       JobTables tables = new JobTables(SELF, database, CLOCK);
       database.writer().call(rows -> new Promotion(rows, tables, CLOCK.instant()).run()).join();
@@ -97,8 +98,7 @@ class PostgresRoundTripsTest {
     IntStream.rangeClosed(1, JOBS)
         .mapToObj(
             i ->
-                store
-                    .admit(submitted(i), null, null)
+                Intakes.admit(store, submitted(i), null, null)
                     .thenComposeAsync(_ -> store.appendAll(StoredJobs.success(i, result), result)))
         .toList()
         .forEach(CompletableFuture::join);

@@ -24,6 +24,7 @@ import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.Dialect;
 import io.grapevine.storage.sql.Statements;
 import io.grapevine.storage.sql.TestSql;
+import io.grapevine.testing.Intakes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.InvocationTargetException;
@@ -357,7 +358,7 @@ class QueryPlansTest {
   private static void runRetention(Database database, JobTables tables) {
     try (SqlJobStore store = JobStores.open(database, SELF, CONFIG, InstantSource.system())) {
       for (int number = 1; number <= 2; number++) {
-        store.admit(StoredJobs.inBatch(number, 1), null, null).join();
+        Intakes.admit(store, StoredJobs.inBatch(number, 1), null, null).join();
         store.append(StoredJobs.refused(number), null).join();
       }
       assertThat(storageOf(store).callbacks().pending(Set.of(), Set.of(), 1)).isEmpty();

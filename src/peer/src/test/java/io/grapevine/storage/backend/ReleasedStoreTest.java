@@ -49,6 +49,7 @@ import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.TestSql;
 import io.grapevine.testing.Fixtures;
+import io.grapevine.testing.Intakes;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.work.runner.HandlerCatalog;
 import java.io.IOException;
@@ -390,7 +391,8 @@ class ReleasedStoreTest {
     events.add(
         new JobEvent.FannedOut(
             parent, JobSamples.START, delivery, requireNonNull(delivery.receipt()).envelope()));
-    store.admit(StoredJobs.submitted(number, client, options -> options), null, null).join();
+    Intakes.admit(store, StoredJobs.submitted(number, client, options -> options), null, null)
+        .join();
     store.appendAll(events, list).join();
     takeStep(storageOf(store), parent);
   }
@@ -446,13 +448,13 @@ class ReleasedStoreTest {
   private static void fill(String url) throws IOException {
     try (Database database = Database.open(DatabaseConfig.of(url));
         SqlJobStore store = open(database)) {
-      store.admit(StoredJobs.submitted(1), null, null).join();
+      Intakes.admit(store, StoredJobs.submitted(1), null, null).join();
       for (JobEvent event : StoredJobs.success(1, RESULT)) {
         store.append(event, event instanceof JobEvent.Concluded ? RESULT : null).join();
       }
       JobRequest order = order();
-      store
-          .admit(submitted(spec(order, JobSamples.job(6))), order.key().orElseThrow(), null)
+      Intakes.admit(
+              store, submitted(spec(order, JobSamples.job(6))), order.key().orElseThrow(), null)
           .join();
       store.appendAll(StoredJobs.success(6, RESULT), RESULT).join();
       storeParent(store, 10, "ada", Content.of(ListTypes.CHILDREN, CHILDREN.getBytes(UTF_8)));
@@ -464,10 +466,10 @@ class ReleasedStoreTest {
       var _ = storageOf(store).maintenance.fileRetention().apply();
       store.release(List.of(JobSamples.job(1)));
       storageOf(store).queues().setReward(JobSamples.ECHO, 7);
-      store.admit(StoredJobs.submitted(5), null, award(5)).join();
+      Intakes.admit(store, StoredJobs.submitted(5), null, award(5)).join();
       store.appendAll(StoredJobs.rewarded(5, RESULT, 7), RESULT).join();
-      store.admit(StoredJobs.submitted(2), null, award(2)).join();
-      store.enqueue(WAITING, null).join();
+      Intakes.admit(store, StoredJobs.submitted(2), null, award(2)).join();
+      Intakes.enqueue(store, WAITING, null).join();
       storageOf(store)
           .schedules()
           .put(

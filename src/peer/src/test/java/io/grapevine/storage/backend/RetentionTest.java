@@ -38,6 +38,7 @@ import io.grapevine.storage.rows.JobTables;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.TestSql;
+import io.grapevine.testing.Intakes;
 import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -89,10 +90,10 @@ abstract class RetentionTest {
 
   @Test
   void oldestJobsBeyondTheNumberAreDeletedWithAllTheirRows() {
-    store.admit(submitted(1, Map.of("a", "b")), null, null).join();
+    Intakes.admit(store, submitted(1, Map.of("a", "b")), null, null).join();
     store.append(refused(1), null).join();
     finish(2, 250);
-    store.admit(submitted(300), null, null).join();
+    Intakes.admit(store, submitted(300), null, null).join();
     assertThat(apply(JobStores.config(LONG, 20, 1 << 20, LEASE))).hasSize(231).contains(job(1));
     assertThat(store.find(job(1))).as("also not remembered in memory").isEmpty();
     assertThat(store.find(job(251))).isPresent();
@@ -104,8 +105,11 @@ abstract class RetentionTest {
   @Test
   void excessIdempotencyKeysOfDeletedJobsAreDeletedOldestFirstAfterAnHour() {
     for (int number = 1; number <= 3; number++) {
-      store
-          .admit(submitted(number), new JobRequest.Key("k" + number, Digest.of(new byte[1])), null)
+      Intakes.admit(
+              store,
+              submitted(number),
+              new JobRequest.Key("k" + number, Digest.of(new byte[1])),
+              null)
           .join();
     }
     succeed(2);
@@ -261,7 +265,9 @@ abstract class RetentionTest {
   @Test
   void payloadOfAProtectedSuccessIsDroppedButItsResultStays() {
     JobSpec spec = submitted(1).spec().withPayload(Content.of("text/plain", new byte[10_000]));
-    store.admit(new JobEvent.Submitted(spec.id(), START, spec, StoredJobs.SELF), null, null).join();
+    Intakes.admit(
+            store, new JobEvent.Submitted(spec.id(), START, spec, StoredJobs.SELF), null, null)
+        .join();
     succeed(1);
 
     assertThat(apply(PROTECTED_ONLY, after(DAY))).isEmpty();
@@ -291,7 +297,7 @@ abstract class RetentionTest {
   @Test
   void rewardsSurviveRetention() {
     Content result = JobSamples.content("done");
-    store.admit(submitted(1), null, null).join();
+    Intakes.admit(store, submitted(1), null, null).join();
     store.append(StoredJobs.success(1, result).getFirst(), null).join();
     store.appendAll(StoredJobs.rewarded(1, result, 5), result).join();
 
@@ -321,8 +327,9 @@ abstract class RetentionTest {
 
   @Test
   void batchWithAPendingCallbackStaysWithItsItemsAndDisplacesNoOtherJob() {
-    store.admit(StoredJobs.withCallback(StoredJobs.inBatch(1, 1), "http://a/"), null, null).join();
-    store.admit(StoredJobs.inBatch(2, 1), null, null).join();
+    Intakes.admit(store, StoredJobs.withCallback(StoredJobs.inBatch(1, 1), "http://a/"), null, null)
+        .join();
+    Intakes.admit(store, StoredJobs.inBatch(2, 1), null, null).join();
     store.append(refused(2), null).join();
     store.append(refused(1), null).join();
     finish(3, 2);
@@ -359,7 +366,7 @@ abstract class RetentionTest {
   void deadJobsOutliveSuccessesAndAreNotPushedOutByThem() {
     finish(1, 2);
     for (int i = 3; i <= 7; i++) {
-      store.admit(submitted(i), null, null).join();
+      Intakes.admit(store, submitted(i), null, null).join();
       succeed(i);
     }
     JobStoreConfig config =
@@ -419,7 +426,7 @@ abstract class RetentionTest {
 
   @Test
   void pendingCallbackOfAnEarlierJobKeepsItsSeries() {
-    store.admit(StoredJobs.withCallback(submitted(1), "http://a/"), null, null).join();
+    Intakes.admit(store, StoredJobs.withCallback(submitted(1), "http://a/"), null, null).join();
     store.append(refused(1), null).join();
     retry(1, 2);
     succeed(2);
@@ -457,7 +464,9 @@ abstract class RetentionTest {
   }
 
   private void retry(int dead, int number) {
-    store.admit(submitted(number, "ada", options -> options.retryOf(job(dead))), null, null).join();
+    Intakes.admit(
+            store, submitted(number, "ada", options -> options.retryOf(job(dead))), null, null)
+        .join();
   }
 
   private void cancel(int number) {
@@ -480,11 +489,11 @@ abstract class RetentionTest {
   @Test
   void idempotencyKeyOutlivesItsJobForADayAndIsNotCountedAsAJob() {
     JobRequest.Key key = new JobRequest.Key("k", Digest.of(new byte[] {1}));
-    store.admit(submitted(1), key, null).join();
+    Intakes.admit(store, submitted(1), key, null).join();
     succeed(1);
     assertThat(apply(KEEP_NONE, after(DAY.minusSeconds(1)))).containsExactly(job(1));
 
-    assertThat(store.admit(submitted(2), key, null).join())
+    assertThat(Intakes.admit(store, submitted(2), key, null).join())
         .isInstanceOfSatisfying(
             Submission.Repeated.class,
             again -> {
@@ -492,7 +501,7 @@ abstract class RetentionTest {
               assertThat(again.job().status()).isEqualTo(JobStatus.SUCCEEDED);
             });
     JobRequest.Key other = new JobRequest.Key("k", Digest.of(new byte[] {2}));
-    assertThat(store.enqueue(submitted(2), other).join())
+    assertThat(Intakes.enqueue(store, submitted(2), other).join())
         .isEqualTo(new Submission.KeyConflict(job(1)));
     assertThat(store.queue().keys("ada")).isOne();
     assertThat(storageOf(store).queues().all()).isEmpty();
@@ -500,13 +509,14 @@ abstract class RetentionTest {
 
     apply(KEEP_NONE, after(DAY.plusSeconds(1)));
     assertThat(count("job_keys")).isZero();
-    assertThat(store.admit(submitted(2), key, null).join()).isInstanceOf(Submission.Accepted.class);
+    assertThat(Intakes.admit(store, submitted(2), key, null).join())
+        .isInstanceOf(Submission.Accepted.class);
   }
 
   @Test
   void predecessorIsKeptUntilItsSuccessorHasBeenPromoted() {
-    store.admit(submitted(1), null, null).join();
-    store.enqueue(successor(2, 1), null).join();
+    Intakes.admit(store, submitted(1), null, null).join();
+    Intakes.enqueue(store, successor(2, 1), null).join();
     succeed(1);
     assertThat(apply(KEEP_NONE, after(DAY))).isEmpty();
     database
@@ -528,7 +538,7 @@ abstract class RetentionTest {
     finish(1, 1);
     apply(KEEP_NONE, after(DAY));
 
-    assertThatThrownBy(store.enqueue(successor(2, 1), null)::join)
+    assertThatThrownBy(Intakes.enqueue(store, successor(2, 1), null)::join)
         .hasCauseInstanceOf(StoreAccessException.class);
     assertThat(count("jobs") + count("job_predecessors")).isZero();
   }
@@ -565,7 +575,8 @@ abstract class RetentionTest {
     JobEvent.Submitted plain = submitted(number);
     JobSpec spec = plain.spec();
     var own = new JobSpec(spec.id(), spec.type(), spec.payload(), spec.options(), null, client);
-    store.admit(new JobEvent.Submitted(own.id(), START, own, StoredJobs.SELF), null, null).join();
+    Intakes.admit(store, new JobEvent.Submitted(own.id(), START, own, StoredJobs.SELF), null, null)
+        .join();
   }
 
   @Test
@@ -590,8 +601,8 @@ abstract class RetentionTest {
     for (int number = 1; number <= 4; number++) {
       Content payload = Content.of("text/plain", new byte[number == 1 ? 10 : size]);
       JobSpec spec = submitted(number).spec().withPayload(payload);
-      store
-          .admit(new JobEvent.Submitted(spec.id(), START, spec, StoredJobs.SELF), null, null)
+      Intakes.admit(
+              store, new JobEvent.Submitted(spec.id(), START, spec, StoredJobs.SELF), null, null)
           .join();
     }
     store.append(refused(2), null).join();
@@ -661,16 +672,16 @@ abstract class RetentionTest {
 
   /** A batch under way, with so many finished items. */
   private void batch(int number, int items) {
-    store.admit(StoredJobs.inBatch(number, number), null, null).join();
+    Intakes.admit(store, StoredJobs.inBatch(number, number), null, null).join();
     for (int item = number + 1; item <= number + items; item++) {
-      store.admit(StoredJobs.inBatch(item, number), null, null).join();
+      Intakes.admit(store, StoredJobs.inBatch(item, number), null, null).join();
       store.append(refused(item), null).join();
     }
   }
 
   private void finish(int first, int jobs) {
     for (int i = first; i < first + jobs; i++) {
-      store.admit(submitted(i), null, null).join();
+      Intakes.admit(store, submitted(i), null, null).join();
       store.append(refused(i), null).join();
     }
   }

@@ -38,6 +38,7 @@ import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.TestSql;
+import io.grapevine.testing.Intakes;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -84,7 +85,7 @@ abstract class SqlJobStoreContract extends JobStoreContract {
     IntStream.range(0, 32).forEach(n -> labels.put("label" + n, "字".repeat(255)));
     List<JobEvent.Submitted> jobs =
         IntStream.rangeClosed(1, 250).mapToObj(n -> submitted(n, labels)).toList();
-    store.enqueueAll(jobs, List.of()).join();
+    Intakes.enqueueAll(store, jobs).join();
 
     JobPage first = store.list(JobQuery.builder(1_000).build());
     JobPage second = store.list(JobQuery.builder(1_000).before(first.next()).build());
@@ -100,7 +101,7 @@ abstract class SqlJobStoreContract extends JobStoreContract {
   void largePayloadIsReadInPartsAfterARestart() {
     Content payload = large(1);
     SqlJobStore first = reopened();
-    var admitted = first.admit(withPayload(first.keep(job(1), payload)), null, null);
+    var admitted = Intakes.admit(first, withPayload(first.keep(job(1), payload)), null, null);
     first.append(StoredJobs.success(1, payload).getFirst(), null).join();
     admitted.join();
 
@@ -117,7 +118,7 @@ abstract class SqlJobStoreContract extends JobStoreContract {
   @Test
   void jobThatIsAdmittedWithAnAwardIsRecoveredWithIt() {
     var award = (JobEvent.Awarded) StoredJobs.success(1, content("done")).getFirst();
-    reopened().admit(submitted(1), null, award).join();
+    Intakes.admit(reopened(), submitted(1), null, award).join();
 
     assertThat(reopened().unfinished().getFirst()).hasSize(2).endsWith(award);
   }
@@ -127,7 +128,7 @@ abstract class SqlJobStoreContract extends JobStoreContract {
     Content result = large(2);
     SqlJobStore first = reopened();
 
-    first.admit(submitted(1), null, null).join();
+    Intakes.admit(first, submitted(1), null, null).join();
     AttemptId attempt = new AttemptId(job(1), 1);
     first.logs().append(attempt, new LogPiece(4, content("line").bytes()));
     for (JobEvent event : StoredJobs.success(1, result)) {
@@ -155,7 +156,7 @@ abstract class SqlJobStoreContract extends JobStoreContract {
   void resultIsThereAsSoonAsTheSuccessShows() {
     SqlJobStore store = reopened();
     Content result = content("done");
-    store.admit(submitted(1), null, null).join();
+    Intakes.admit(store, submitted(1), null, null).join();
 
     // The lock holds the job between its outcome and its place among the finished ones.
     synchronized (storageOf(store).cache) {
@@ -187,7 +188,7 @@ abstract class SqlJobStoreContract extends JobStoreContract {
   void finishedJobIsCompleteAfterARestart() {
     JobRequest.Key key = new JobRequest.Key("k", Digest.of(new byte[] {1}));
     SqlJobStore first = reopened();
-    first.admit(submitted(1), key, null).join();
+    Intakes.admit(first, submitted(1), key, null).join();
     Content result = content("done");
     List<JobEvent> later = StoredJobs.success(1, result);
     for (JobEvent event : later) {
@@ -208,8 +209,8 @@ abstract class SqlJobStoreContract extends JobStoreContract {
   @Test
   void textWithNulOrUnpairedSurrogatesIsSanitisedBeforeItIsStored() {
     SqlJobStore first = reopened();
-    first
-        .admit(
+    Intakes.admit(
+            first,
             submitted(1, Map.of("a\0b", "\ud83d")),
             new JobRequest.Key("k\0", Digest.of(new byte[1])),
             null)
@@ -226,9 +227,9 @@ abstract class SqlJobStoreContract extends JobStoreContract {
   @Test
   void unfinishedJobsHaveTheirPayloadsAndAreOrderedByAge() {
     SqlJobStore first = reopened();
-    first.admit(submitted(2), null, null).join();
-    first.admit(submitted(1), null, null).join();
-    first.admit(submitted(3), null, null).join();
+    Intakes.admit(first, submitted(2), null, null).join();
+    Intakes.admit(first, submitted(1), null, null).join();
+    Intakes.admit(first, submitted(3), null, null).join();
     JobEvent award = StoredJobs.success(1, content("x")).getFirst();
     first.append(award, null).join();
     first.append(StoredJobs.refused(3), null).join();
@@ -244,7 +245,7 @@ abstract class SqlJobStoreContract extends JobStoreContract {
   void listFiltersByEveryCondition() {
     SqlJobStore store = reopened();
     for (int i = 1; i <= 4; i++) {
-      store.admit(submitted(i, Map.of("n", String.valueOf(i % 2))), null, null).join();
+      Intakes.admit(store, submitted(i, Map.of("n", String.valueOf(i % 2))), null, null).join();
     }
     Content result = content("done");
     StoredJobs.success(2, result)
@@ -280,7 +281,7 @@ abstract class SqlJobStoreContract extends JobStoreContract {
   @Test
   void jobWhoseWriteHasFailedAcceptsNoEntryUntilItIsReadAgain() {
     SqlJobStore store = reopened();
-    store.admit(submitted(1), null, null).join();
+    Intakes.admit(store, submitted(1), null, null).join();
     JobEvent award = StoredJobs.success(1, content("done")).getFirst();
     change("UPDATE jobs SET owner = ?", "another");
     assertThatThrownBy(() -> store.append(award, null).join())
@@ -299,13 +300,13 @@ abstract class SqlJobStoreContract extends JobStoreContract {
   @Test
   void jobWithAKnownIdIsRefused() {
     SqlJobStore store = reopened();
-    store.admit(submitted(1), null, null).join();
-    assertThatThrownBy(() -> store.admit(submitted(1), null, null).join())
+    Intakes.admit(store, submitted(1), null, null).join();
+    assertThatThrownBy(() -> Intakes.admit(store, submitted(1), null, null).join())
         .hasCauseInstanceOf(IllegalStateException.class);
     store.append(StoredJobs.refused(1), null).join();
     JobEvent.Submitted later =
         new JobEvent.Submitted(job(1), submitted(1).at().plusSeconds(1), submitted(1).spec(), SELF);
-    assertThatThrownBy(() -> store.admit(later, null, null).join())
+    assertThatThrownBy(() -> Intakes.admit(store, later, null, null).join())
         .hasCauseInstanceOf(IllegalStateException.class);
     assertThat(store.find(job(1)).orElseThrow().status()).isEqualTo(JobStatus.REFUSED);
   }
@@ -313,7 +314,7 @@ abstract class SqlJobStoreContract extends JobStoreContract {
   @Test
   void eventsOfANewerVersionAreRefused() {
     SqlJobStore store = reopened();
-    store.admit(submitted(1), null, null).join();
+    Intakes.admit(store, submitted(1), null, null).join();
     store.append(StoredJobs.refused(1), null).join();
     database
         .orElseThrow()
@@ -328,7 +329,7 @@ abstract class SqlJobStoreContract extends JobStoreContract {
 
   @Test
   void unknownEventIsSkippedAndStaysInTheRow() {
-    reopened().admit(submitted(1), null, null).join();
+    Intakes.admit(reopened(), submitted(1), null, null).join();
     String unknown = StoredJobs.line(1, "{\"kind\":\"AUDITED\"}");
     change("UPDATE jobs SET history = history || ?", unknown);
 
@@ -342,7 +343,7 @@ abstract class SqlJobStoreContract extends JobStoreContract {
 
   @Test
   void unfinishedJobOfANewerVersionIsLeftAlone() {
-    reopened().admit(submitted(1), null, null).join();
+    Intakes.admit(reopened(), submitted(1), null, null).join();
     change("UPDATE jobs SET version = 2");
 
     assertThat(reopened().unfinished()).isEmpty();
@@ -373,7 +374,7 @@ abstract class SqlJobStoreContract extends JobStoreContract {
   void damagedJobIsSkippedAndTheOthersAreLoaded() {
     SqlJobStore store = reopened();
     for (int number = 1; number <= 6; number++) {
-      store.admit(submitted(number), null, null).join();
+      Intakes.admit(store, submitted(number), null, null).join();
     }
     store.append(StoredJobs.success(5, content("x")).getFirst(), null).join();
     replaceLine(1, 0, StoredJobs.line(0, "{}"));
@@ -392,7 +393,7 @@ abstract class SqlJobStoreContract extends JobStoreContract {
   @Test
   void unfinishedJobWithADamagedEventFailsForGood() {
     SqlJobStore store = reopened();
-    store.admit(submitted(1), null, null).join();
+    Intakes.admit(store, submitted(1), null, null).join();
     List<JobEvent> events = StoredJobs.success(1, content("x"));
     events.subList(0, events.size() - 1).forEach(event -> store.append(event, null).join());
     replaceLine(1, 2, StoredJobs.line(2, "{}"));
@@ -414,7 +415,7 @@ abstract class SqlJobStoreContract extends JobStoreContract {
   void jobWithAMisplacedEventCountsAsDamagedAlthoughItsChecksumsMatch() {
     SqlJobStore store = reopened();
     for (int number = 1; number <= 4; number++) {
-      store.admit(submitted(number), null, null).join();
+      Intakes.admit(store, submitted(number), null, null).join();
       store.append(StoredJobs.success(number, content("x")).getFirst(), null).join();
     }
     replaceLine(1, 0, HistoryText.line(0, StoredJobs.refused(1)));
@@ -433,7 +434,7 @@ abstract class SqlJobStoreContract extends JobStoreContract {
 
   @Test
   void jobWithADamagedSubmissionDoesNotCountAsUnfinished() {
-    reopened().admit(submitted(1), null, null).join();
+    Intakes.admit(reopened(), submitted(1), null, null).join();
     replaceLine(1, 0, StoredJobs.line(0, "{}"));
 
     SqlJobStore store = reopened();
@@ -443,7 +444,7 @@ abstract class SqlJobStoreContract extends JobStoreContract {
 
   @Test
   void changedEventIsNotRead() {
-    reopened().admit(submitted(1), null, null).join();
+    Intakes.admit(reopened(), submitted(1), null, null).join();
     change(
         "UPDATE submissions SET submission = replace(submission, 'echo', 'ecxo') WHERE job = ?",
         Columns.id(job(1)));
@@ -477,7 +478,7 @@ abstract class SqlJobStoreContract extends JobStoreContract {
 
   private void finishWith(Content result) {
     SqlJobStore store = reopened();
-    store.admit(submitted(1), null, null).join();
+    Intakes.admit(store, submitted(1), null, null).join();
     for (JobEvent event : StoredJobs.success(1, result)) {
       store.append(event, event instanceof JobEvent.Concluded ? result : null).join();
     }

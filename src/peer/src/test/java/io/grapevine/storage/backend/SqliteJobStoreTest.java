@@ -11,6 +11,7 @@ import io.grapevine.job.data.Bytes;
 import io.grapevine.storage.jobs.SqlJobStore;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
+import io.grapevine.testing.Intakes;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -36,7 +37,7 @@ class SqliteJobStoreTest extends SqlJobStoreContract {
     try (Database database =
         Database.open(DatabaseConfig.of("jdbc:sqlite:" + directory.resolve("own/store.db")))) {
       SqlJobStore store = JobStores.open(database, SELF, CONFIG, InstantSource.system());
-      store.admit(submitted(1), null, null).join();
+      Intakes.admit(store, submitted(1), null, null).join();
       // Another store commits the outcome, so the first stays between that commit and its callback.
       SqlJobStore other = JobStores.open(database, SELF, CONFIG, InstantSource.system());
       assertThat(other.unfinished()).hasSize(1);

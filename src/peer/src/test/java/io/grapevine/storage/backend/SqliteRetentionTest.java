@@ -7,6 +7,7 @@ import io.grapevine.files.DiskSpace;
 import io.grapevine.job.JobId;
 import io.grapevine.storage.JobStoreConfig;
 import io.grapevine.storage.sql.TestSql;
+import io.grapevine.testing.Intakes;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -52,7 +53,7 @@ class SqliteRetentionTest extends RetentionTest {
   void releasedSuccessIsDeletedOnlyWhenTheDiskIsShort() {
     JobStoreConfig plenty = JobStores.config(LONG, 20, 1 << 20, LEASE);
     for (int number = 1; number <= 2; number++) {
-      store.admit(StoredJobs.submitted(number), null, null).join();
+      Intakes.admit(store, StoredJobs.submitted(number), null, null).join();
       succeed(number);
     }
     JobId released = StoredJobs.submitted(2).job();

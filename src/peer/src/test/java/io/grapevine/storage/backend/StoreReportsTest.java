@@ -9,6 +9,7 @@ import io.grapevine.storage.jobs.SqlJobStore;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.SqliteFile;
+import io.grapevine.testing.Intakes;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -28,10 +29,10 @@ class StoreReportsTest {
     Path file = folder.resolve("store.db");
     try (Database database = Database.open(DatabaseConfig.of("jdbc:sqlite:" + file));
         SqlJobStore store = open(database)) {
-      store.admit(StoredJobs.submitted(1), null, null).join();
+      Intakes.admit(store, StoredJobs.submitted(1), null, null).join();
       store.append(StoredJobs.refused(1), null).join();
       assertThat(SqliteFile.pendingWork(file)).isEmpty();
-      store.enqueue(StoredJobs.submitted(2), null).join();
+      Intakes.enqueue(store, StoredJobs.submitted(2), null).join();
     }
     byte[] before = Files.readAllBytes(file);
 

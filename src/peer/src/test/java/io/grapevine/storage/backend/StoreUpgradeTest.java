@@ -20,6 +20,7 @@ import io.grapevine.storage.rows.HistoryText;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.TestSql;
+import io.grapevine.testing.Intakes;
 import io.grapevine.testing.JobSamples;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -141,7 +142,7 @@ class StoreUpgradeTest {
         store -> {
           Content kept =
               store.keep(ID, content(mediaType.replace(COMMON, ListTypes.ITEMS), payload));
-          store.enqueue(submitted(type, kept), key(type, old)).join();
+          Intakes.enqueue(store, submitted(type, kept), key(type, old)).join();
           String line = HistoryText.line(0, submitted(type, old));
           List<String> all = new ArrayList<>();
           all.add("INSERT INTO conversions SELECT id FROM jobs");

@@ -52,6 +52,7 @@ import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.TestSql;
 import io.grapevine.storage.sql.UnreliableConnections;
 import io.grapevine.storage.sql.UnreliableConnections.Fault;
+import io.grapevine.testing.Intakes;
 import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.time.Instant;
@@ -101,9 +102,9 @@ abstract class StoredQueueContract {
   void claimGetsTheFirstJobsOfItsLaneAndAJobThatReturnsKeepsItsPlace() {
     store.own(owner);
     for (int number = 1; number <= 3; number++) {
-      store.enqueue(submitted(number), null).join();
+      Intakes.enqueue(store, submitted(number), null).join();
     }
-    store.enqueue(submitted(4, "bob", options -> options), null).join();
+    Intakes.enqueue(store, submitted(4, "bob", options -> options), null).join();
 
     store.claim(StoredJobs.claimWithoutAwards(Lanes.of(submitted(1).spec()), 2));
     assertThat(ids(owner.await(Claimed.class, it -> it.rest() == Rest.MORE)))
@@ -118,7 +119,8 @@ abstract class StoredQueueContract {
   @Test
   void jobThatEntersALaneAheadOfItsCursorIsFirstAfterTheNextScan() {
     long lane = Lanes.of(submitted(1).spec());
-    IntStream.rangeClosed(1, 4).forEach(number -> store.enqueue(submitted(number), null).join());
+    IntStream.rangeClosed(1, 4)
+        .forEach(number -> Intakes.enqueue(store, submitted(number), null).join());
     store.own(owner);
     store.claim(StoredJobs.claim(lane, 1));
     owner.await(Claimed.class, _ -> true);
@@ -141,7 +143,8 @@ abstract class StoredQueueContract {
   @Test
   void claimThatReachesTheEndOfItsLaneReportsAJobAheadOfItsCursor() {
     long lane = Lanes.of(submitted(1).spec());
-    IntStream.rangeClosed(1, 3).forEach(number -> store.enqueue(submitted(number), null).join());
+    IntStream.rangeClosed(1, 3)
+        .forEach(number -> Intakes.enqueue(store, submitted(number), null).join());
     store.own(owner);
     store.claim(StoredJobs.claim(lane, 1));
     Claimed first = owner.await(Claimed.class, _ -> true);
@@ -165,7 +168,7 @@ abstract class StoredQueueContract {
 
   @Test
   void claimWhoseCommitIsRepeatedLeavesNoJobBehind() {
-    store.enqueue(submitted(1), null).join();
+    Intakes.enqueue(store, submitted(1), null).join();
     store.own(owner);
     owner.await(LanesSeen.class, _ -> true);
 
@@ -178,7 +181,7 @@ abstract class StoredQueueContract {
   @Test
   void jobThatADatabaseFailoverRevertsToUnfinishedIsRecovered() {
     store.own(owner);
-    store.admit(submitted(1), null, null).join();
+    Intakes.admit(store, submitted(1), null, null).join();
     String history =
         TestSql.reads(database).sql("SELECT history FROM jobs").query(String.class).single();
     store.append(refused(1), null).join();
@@ -196,7 +199,7 @@ abstract class StoredQueueContract {
   void jobsThatTheStoreLacksAreGoneAfterALostConnection() {
     store.own(owner);
     for (int number = 1; number <= 3; number++) {
-      store.admit(submitted(number), null, null).join();
+      Intakes.admit(store, submitted(number), null, null).join();
     }
     store.append(refused(3), null).join();
 
@@ -228,7 +231,7 @@ abstract class StoredQueueContract {
             .mapToObj(i -> submitted(i, "client " + i, options -> options))
             .toList();
     Stream.concat(crowd.stream(), others.stream())
-        .map(job -> store.enqueue(job, null))
+        .map(job -> Intakes.enqueue(store, job, null))
         .toList()
         .forEach(CompletableFuture::join);
     LaneScan scan =
@@ -252,7 +255,7 @@ abstract class StoredQueueContract {
         IntStream.rangeClosed(2, 451)
             .mapToObj(i -> submitted(i, "ada", options -> options.workers(Set.of(peer(i)))))
             .toList();
-    store.enqueueAll(pinned, List.of()).join();
+    Intakes.enqueueAll(store, pinned).join();
     enqueue(1);
     JobTables tables = new JobTables(SELF, database, InstantSource.system());
     LaneScan scan = new LaneScan(tables, storageOf(store).queue.order(), new LaneCursors());
@@ -277,7 +280,7 @@ abstract class StoredQueueContract {
     Content result = Content.of("image/png", "x".repeat(size).getBytes(UTF_8));
     JobEvent.Submitted chained = submitted(2, "ada", options -> options.payloadFrom(job(1)));
     store.own(owner);
-    store.admit(submitted(1), null, null).join();
+    Intakes.admit(store, submitted(1), null, null).join();
     Runnable end =
         () ->
             StoredJobs.success(1, result)
@@ -286,7 +289,7 @@ abstract class StoredQueueContract {
                         store
                             .append(event, event instanceof JobEvent.Concluded ? result : null)
                             .join());
-    Runnable submit = () -> store.enqueue(chained, null).join();
+    Runnable submit = () -> Intakes.enqueue(store, chained, null).join();
 
     (endsFirst ? List.of(end, submit) : List.of(submit, end)).forEach(Runnable::run);
     owner.await(LanesSeen.class, it -> !it.lanes().isEmpty());
@@ -311,13 +314,12 @@ abstract class StoredQueueContract {
   @Test
   void successorsAreFreedInPortions() {
     int successors = 600;
-    store.admit(submitted(1), null, null).join();
-    store
-        .enqueueAll(
+    Intakes.admit(store, submitted(1), null, null).join();
+    Intakes.enqueueAll(
+            store,
             IntStream.range(0, successors)
                 .mapToObj(i -> submitted(2 + i, "ada", options -> options.after(List.of(job(1)))))
-                .toList(),
-            List.of())
+                .toList())
         .join();
     Content result = Content.of("text/plain", new byte[1]);
     for (JobEvent event : StoredJobs.success(1, result)) {
@@ -344,7 +346,7 @@ abstract class StoredQueueContract {
     Content result = JobSamples.content("done");
     // The first job is done twice, so that its worker has two rewards.
     for (int number : List.of(1, 2, 1)) {
-      store.admit(submitted(number), null, null).join();
+      Intakes.admit(store, submitted(number), null, null).join();
       store.append(StoredJobs.success(number, result).getFirst(), null).join();
       unreliable.breakNext(fault, 1);
       store.appendAll(StoredJobs.rewarded(number, result, 5), result).join();
@@ -362,7 +364,7 @@ abstract class StoredQueueContract {
     Content result = JobSamples.content("done");
     Instant february = Instant.parse("2030-02-01T00:00:00Z");
     for (int number = 1; number <= 3; number++) {
-      store.admit(submitted(number), null, null).join();
+      Intakes.admit(store, submitted(number), null, null).join();
       store.append(StoredJobs.success(number, result).getFirst(), null).join();
       store
           .appendAll(StoredJobs.rewarded(number, result, 5, february.plusNanos(2 - number)), result)
@@ -397,8 +399,8 @@ abstract class StoredQueueContract {
 
   @Test
   void headsShowTheStatusOfStoredJobs() {
-    store.enqueue(submitted(1), null).join();
-    store.admit(submitted(2), null, null).join();
+    Intakes.enqueue(store, submitted(1), null).join();
+    Intakes.admit(store, submitted(2), null, null).join();
     store.append(refused(2), null).join();
     List<JobId> ids = List.of(job(1), job(2), job(3));
 
@@ -411,8 +413,8 @@ abstract class StoredQueueContract {
 
   @Test
   void unfinishedAmongLeavesOutFinishedAndUnknownJobs() {
-    store.enqueue(submitted(1), null).join();
-    store.admit(submitted(2), null, null).join();
+    Intakes.enqueue(store, submitted(1), null).join();
+    Intakes.admit(store, submitted(2), null, null).join();
     store.append(refused(2), null).join();
 
     assertThat(store.unfinishedAmong(List.of(job(1), job(2), job(3)))).containsExactly(job(1));
@@ -487,7 +489,7 @@ abstract class StoredQueueContract {
   void claimLeavesTheAwardOfARetryToTheScheduler() {
     var award = (JobEvent.Awarded) StoredJobs.success(2, JobSamples.content("done")).getFirst();
     enqueue(1);
-    store.admit(submitted(2), null, award).join();
+    Intakes.admit(store, submitted(2), null, award).join();
     store
         .append(
             new JobEvent.AttemptEnded(
@@ -533,7 +535,8 @@ abstract class StoredQueueContract {
   }
 
   private Submission enqueueUnique(int number) {
-    return store.enqueue(submitted(number, "ada", options -> options.uniqueKey("u")), null).join();
+    return Intakes.enqueue(store, submitted(number, "ada", options -> options.uniqueKey("u")), null)
+        .join();
   }
 
   @ParameterizedTest
@@ -548,7 +551,7 @@ abstract class StoredQueueContract {
   }
 
   private void enqueue(int... numbers) {
-    IntStream.of(numbers).forEach(number -> store.enqueue(submitted(number), null).join());
+    IntStream.of(numbers).forEach(number -> Intakes.enqueue(store, submitted(number), null).join());
   }
 
   private void change(int number, String assignment) {
@@ -581,7 +584,7 @@ abstract class StoredQueueContract {
 
   @Test
   void logThatIsSentAgainIsStoredOnceAndDeletedWithItsJob() {
-    store.admit(submitted(1), null, null).join();
+    Intakes.admit(store, submitted(1), null, null).join();
     log(1, "a");
     log(2, "b");
     log(3, "abc");
@@ -598,7 +601,7 @@ abstract class StoredQueueContract {
 
   @Test
   void logKeepsOnlyItsEndWhateverPositionsAWorkerClaims() {
-    store.admit(submitted(1), null, null).join();
+    Intakes.admit(store, submitted(1), null, null).join();
     String text = "€".repeat(10_000);
 
     IntStream.rangeClosed(1, 9).forEach(number -> log(30_000L * number, text));
@@ -645,7 +648,8 @@ abstract class StoredQueueContract {
   @ParameterizedTest
   @EnumSource
   void callbackWhoseClaimIsCommittedAgainSpendsOneAttempt(Fault fault) {
-    store.admit(StoredJobs.withCallback(submitted(1), "https://a.example"), null, null).join();
+    Intakes.admit(store, StoredJobs.withCallback(submitted(1), "https://a.example"), null, null)
+        .join();
     store.append(refused(1), null).join();
     CallbackStore callbacks = storageOf(store).callbacks();
     CallbackStore.Entry due = callbacks.pending(Set.of(), Set.of(), 1).getFirst();

@@ -21,6 +21,7 @@ import io.grapevine.storage.JobStoreConfig;
 import io.grapevine.storage.jobs.SqlJobStore;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.TestSql;
+import io.grapevine.testing.Intakes;
 import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.time.Instant;
@@ -67,8 +68,8 @@ abstract class TakeOverContract {
         JobStores.config(Duration.ofDays(9_999), 9, 1 << 20, Duration.ofHours(1));
     SqlJobStore owner = JobStores.open(database(), peer(1), longLease, InstantSource.system());
     storageOf(owner).callbacks().onAdded(() -> {});
-    owner
-        .admit(StoredJobs.withCallback(submitted(1), "https://A.example:8/x?y"), null, null)
+    Intakes.admit(
+            owner, StoredJobs.withCallback(submitted(1), "https://A.example:8/x?y"), null, null)
         .join();
     owner.append(refused(1), null).join();
     CallbackStore one = storageOf(requester(2)).callbacks();
@@ -92,7 +93,8 @@ abstract class TakeOverContract {
   @Test
   void callbackOfARequesterWithoutACallbackSenderCanBeClaimedByOthersAtOnce() {
     SqlJobStore embedded = requester(1);
-    embedded.admit(StoredJobs.withCallback(submitted(1), "https://a.example"), null, null).join();
+    Intakes.admit(embedded, StoredJobs.withCallback(submitted(1), "https://a.example"), null, null)
+        .join();
     embedded.append(refused(1), null).join();
 
     CallbackStore other = storageOf(requester(2)).callbacks();
@@ -106,7 +108,7 @@ abstract class TakeOverContract {
   void jobOfADeadRequesterIsTakenOverOnce() {
     SqlJobStore gone = requester(1);
     for (int i = 1; i <= 20; i++) {
-      gone.admit(submitted(i), null, null).join();
+      Intakes.admit(gone, submitted(i), null, null).join();
     }
     JobEvent award = StoredJobs.success(5, content("x")).getFirst();
     gone.append(award, null).join();
@@ -130,7 +132,7 @@ abstract class TakeOverContract {
 
   @Test
   void claimedJobIsPassedToTheSchedulerAgainAfterAFault() {
-    requester(1).admit(submitted(1), null, null).join();
+    Intakes.admit(requester(1), submitted(1), null, null).join();
     Successor successor =
         new Successor() {
           private boolean hasFailed;
@@ -151,7 +153,7 @@ abstract class TakeOverContract {
   @Test
   void fencedRequesterCannotWriteUntilItHasANewLease() {
     SqlJobStore slow = requester(1);
-    slow.admit(submitted(1), null, null).join();
+    Intakes.admit(slow, submitted(1), null, null).join();
     Successor successor = new Successor();
     SqlJobStore quick = requester(2);
     quick.own(successor);
@@ -159,14 +161,14 @@ abstract class TakeOverContract {
     assertThatThrownBy(() -> slow.append(refused(1), null).join())
         .hasCauseInstanceOf(StoreAccessException.class);
     assertThat(slow.health().works()).isFalse();
-    assertThatThrownBy(() -> slow.admit(submitted(2), null, null).join())
+    assertThatThrownBy(() -> Intakes.admit(slow, submitted(2), null, null).join())
         .hasCauseInstanceOf(StoreAccessException.class);
     Successor returned = new Successor();
     slow.own(returned);
     await().atMost(PATIENCE).until(() -> returned.regained.get() == 1);
     assertThat(returned.lost.get()).isEqualTo(1);
     assertThat(slow.unfinished()).isEmpty();
-    slow.admit(submitted(3), null, null).join();
+    Intakes.admit(slow, submitted(3), null, null).join();
     assertThat(slow.health()).isEqualTo(JobStore.Health.FINE);
     quick.append(refused(1), null).join();
     assertThat(slow.find(job(1)).orElseThrow().status()).isEqualTo(JobStatus.REFUSED);
@@ -177,8 +179,8 @@ abstract class TakeOverContract {
     SqlJobStore living = requester(1);
     Successor self = new Successor();
     living.own(self);
-    living.admit(submitted(1), null, null).join();
-    requester(3).admit(submitted(2), null, null).join();
+    Intakes.admit(living, submitted(1), null, null).join();
+    Intakes.admit(requester(3), submitted(2), null, null).join();
     Successor successor = new Successor();
     requester(2).own(successor);
     await().atMost(PATIENCE).until(() -> successor.jobs().size() + self.jobs().size() == 1);
@@ -189,7 +191,7 @@ abstract class TakeOverContract {
   @Test
   void restartedRequesterKeepsItsJobsAndFencesItsFormerProcess() {
     SqlJobStore former = requester(1);
-    former.admit(submitted(1), null, null).join();
+    Intakes.admit(former, submitted(1), null, null).join();
     SqlJobStore restarted = requester(1);
     assertThat(restarted.unfinished()).containsExactly(List.of(submitted(1)));
     assertThatThrownBy(() -> former.append(refused(1), null).join())
@@ -200,8 +202,8 @@ abstract class TakeOverContract {
   @Test
   void awardIsNotStoredAfterAnotherRequesterHasAcceptedACancellation() {
     SqlJobStore owner = requester(1);
-    owner.admit(submitted(1), null, null).join();
-    owner.admit(submitted(2), null, null).join();
+    Intakes.admit(owner, submitted(1), null, null).join();
+    Intakes.admit(owner, submitted(2), null, null).join();
     var cancellation = new SchedulerEvent.CancelRequested(job(1), "not needed");
     requester(2).requestCancellations(List.of(cancellation));
 
@@ -221,7 +223,7 @@ abstract class TakeOverContract {
   @Test
   void stoppedRequesterIsDeletedAfterItsJobsWereTakenOver() {
     SqlJobStore stopped = requester(1);
-    stopped.admit(submitted(1), null, null).join();
+    Intakes.admit(stopped, submitted(1), null, null).join();
     stopped.close();
     Successor successor = new Successor();
     SqlJobStore staying = requester(2);
@@ -239,7 +241,7 @@ abstract class TakeOverContract {
 
   @Test
   void peerThatRunsNoJobsTakesNoneOver() {
-    requester(1).admit(submitted(1), null, null).join();
+    Intakes.admit(requester(1), submitted(1), null, null).join();
     Successor worker = new Successor(false);
     requester(2).own(worker);
     Successor requester = new Successor();
@@ -252,7 +254,7 @@ abstract class TakeOverContract {
   void leaseIsRenewedDuringALongTakeOver() {
     SqlJobStore gone = requester(1);
     for (int i = 1; i <= 40; i++) {
-      gone.admit(submitted(i), null, null).join();
+      Intakes.admit(gone, submitted(i), null, null).join();
     }
     Successor slow =
         new Successor() {

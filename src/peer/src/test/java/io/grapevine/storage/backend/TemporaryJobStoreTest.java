@@ -8,6 +8,7 @@ import io.grapevine.coordination.store.JobStoreContract;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.testing.CoordinationSamples;
+import io.grapevine.testing.Intakes;
 import java.time.InstantSource;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -41,7 +42,7 @@ class TemporaryJobStoreTest extends JobStoreContract {
         CompletableFuture.runAsync(
             () -> {
               for (int number = 1; number <= 200; number++) {
-                opened.admit(CoordinationSamples.submitted(number), null, null).join();
+                Intakes.admit(opened, CoordinationSamples.submitted(number), null, null).join();
               }
             },
             Thread::startVirtualThread);

@@ -3,9 +3,10 @@ package io.grapevine.starter.transactions;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.peer.PeerCoordination;
+import io.grapevine.coordination.store.NewJob;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
-import io.grapevine.storage.jobs.SqlJobStore;
+import io.grapevine.storage.jobs.JobIntake;
 import java.util.List;
 import java.util.Objects;
 import javax.sql.DataSource;
@@ -20,12 +21,12 @@ import org.springframework.jdbc.core.JdbcTemplate;
  * that point, another requester finds the jobs within a second.
  */
 public final class DirectInsertion extends JobTransactions {
-  private final SqlJobStore store;
+  private final JobIntake intake;
   private final JdbcTemplate sql;
 
-  public DirectInsertion(DataSource dataSource, PeerCoordination peer, SqlJobStore store) {
+  public DirectInsertion(DataSource dataSource, PeerCoordination peer, JobIntake intake) {
     super(dataSource, peer);
-    this.store = store;
+    this.intake = intake;
     this.sql = new JdbcTemplate(dataSource);
   }
 
@@ -44,11 +45,12 @@ public final class DirectInsertion extends JobTransactions {
         .admitInTransaction(
             request,
             this::isInCurrentTransaction,
-            (entry, _) -> new Submission.Accepted(insert(entry, key)));
+            job -> new Submission.Accepted(insert(job.entry(), key)));
   }
 
   private Job insert(JobEvent.Submitted entry, JobRequest.@Nullable Key key) {
-    ConnectionCallback<Runnable> insertion = connection -> store.insertWith(connection, entry, key);
+    ConnectionCallback<Runnable> insertion =
+        connection -> intake.add(connection, List.of(new NewJob(entry, key)));
     try {
       add(new Added(entry, key, Objects.requireNonNull(sql.execute(insertion))));
     } catch (BadSqlGrammarException missing) {

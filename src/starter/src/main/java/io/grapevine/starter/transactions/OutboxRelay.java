@@ -3,14 +3,14 @@ package io.grapevine.starter.transactions;
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.coordination.peer.PeerCoordination;
+import io.grapevine.coordination.store.JobStore;
+import io.grapevine.coordination.store.NewJob;
 import io.grapevine.job.Concurrency;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.starter.transactions.OutboxTable.Row;
 import io.grapevine.storage.jobs.JobRelay;
-import io.grapevine.storage.jobs.SqlJobStore;
-import io.grapevine.storage.rows.JobInserts.NewJob;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -59,7 +59,7 @@ final class OutboxRelay implements AutoCloseable {
   private final BooleanSupplier hasTable;
   private final Predicate<JobId> isPending;
   private final PeerCoordination peer;
-  private final SqlJobStore store;
+  private final JobStore store;
   private final JobRelay destination;
 
   /** The application's connections may have auto-commit disabled, or may read uncommitted rows. */
@@ -102,13 +102,14 @@ final class OutboxRelay implements AutoCloseable {
       BooleanSupplier hasTable,
       Predicate<JobId> isPending,
       PeerCoordination peer,
-      SqlJobStore store) {
+      JobStore store,
+      JobRelay destination) {
     this.table = table;
     this.hasTable = hasTable;
     this.isPending = isPending;
     this.peer = peer;
     this.store = store;
-    this.destination = store.relay();
+    this.destination = destination;
     var manager = new DataSourceTransactionManager(dataSource);
     this.deletions = new TransactionTemplate(manager);
     this.reads = new TransactionTemplate(manager);
@@ -295,13 +296,13 @@ final class OutboxRelay implements AutoCloseable {
       for (Row row : rows.stream().filter(it -> present.contains(it.job().id())).toList()) {
         JobEvent.Submitted entry = peer.admission().entry(row.job());
         entries.put(entry.job(), entry);
-        jobs.add(NewJob.unclaimed(entry, row.key()));
+        jobs.add(new NewJob(entry, row.key()));
       }
       try {
         Optional<List<NewJob>> added =
             jobs.isEmpty() ? Optional.of(jobs) : destination.store(epoch, jobs);
         if (added.isPresent()) {
-          peer.stored(added.get().stream().map(it -> entries.get(it.job().id())).toList());
+          peer.stored(added.get().stream().map(NewJob::entry).toList());
           return Optional.of(List.copyOf(entries.keySet()));
         }
       } catch (StoreAccessException | IllegalStateException rejected) {

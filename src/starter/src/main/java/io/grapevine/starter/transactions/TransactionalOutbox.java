@@ -5,13 +5,14 @@ import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.peer.Admission;
 import io.grapevine.coordination.peer.PeerCoordination;
+import io.grapevine.coordination.store.JobStore;
 import io.grapevine.job.Concurrency;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.data.Bytes;
 import io.grapevine.starter.settings.OutboxProperties;
-import io.grapevine.storage.jobs.SqlJobStore;
+import io.grapevine.storage.jobs.JobRelay;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -50,7 +51,8 @@ public final class TransactionalOutbox extends JobTransactions
       OutboxTable table,
       OutboxProperties properties,
       PeerCoordination peer,
-      SqlJobStore store) {
+      JobStore store,
+      JobRelay destination) {
     super(dataSource, peer);
     this.table = table;
     // Prepare the table as late as possible, since the application's migrations may create it.
@@ -66,7 +68,13 @@ public final class TransactionalOutbox extends JobTransactions
             });
     this.relay =
         new OutboxRelay(
-            dataSource, table, () -> missingTable.get().isEmpty(), this::isPending, peer, store);
+            dataSource,
+            table,
+            () -> missingTable.get().isEmpty(),
+            this::isPending,
+            peer,
+            store,
+            destination);
   }
 
   @Override
@@ -101,7 +109,7 @@ public final class TransactionalOutbox extends JobTransactions
           "must be at most 32 MiB in the outbox. Submit the job after the commit, or keep the"
               + " jobs in the application's PostgreSQL database");
     }
-    Admission.Destination outbox = (entry, key) -> insert(request, entry, key);
+    Admission.Destination outbox = job -> insert(request, job.entry(), job.key());
     return request
         .key()
         .flatMap(this::recall)
