@@ -16,7 +16,6 @@ import io.grapevine.job.data.Blob;
 import io.grapevine.job.data.Digest;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -62,33 +61,35 @@ final class OldPayloads {
     }
     ChildList items = new ChildList(list, type, 0);
     Child first = old.mediaType().equals(COMMON_ITEMS) ? items.next() : null;
+    String common = first == null ? "{}" : first.payload().bytes().text();
     Blob body =
         scope.write(
             out -> {
               for (Child item; (item = items.next()) != null; ) {
-                byte[] own = item.payload().bytes().array();
-                out.write(
-                    withoutRendering(
-                        type, first == null ? own : joined(first.payload().bytes().array(), own)));
+                out.write(withoutRendering(type, joined(common, item.payload().bytes().text())));
                 out.write('\n');
               }
             });
     return Content.of(ListTypes.ITEMS, body);
   }
 
-  /** Joins two JSON objects as text, so that each number keeps its digits. */
-  private static byte[] joined(byte[] common, byte[] own) {
+  /**
+   * Joins two JSON objects as text, so that each number keeps its digits. The text is spaced as the
+   * client's is, since a repeated request matches its idempotency key only byte for byte.
+   */
+  private static byte[] joined(String common, String own) {
+    String both;
     if (isEmptyObject(common) || isEmptyObject(own)) {
-      return isEmptyObject(common) ? own : common;
+      both = isEmptyObject(common) ? own : common;
+    } else {
+      String comma = common.contains("\": ") ? ", " : ",";
+      both = common.substring(0, common.length() - 1) + comma + own.substring(1);
     }
-    byte[] both = Arrays.copyOf(common, common.length + own.length - 1);
-    both[common.length - 1] = ',';
-    System.arraycopy(own, 1, both, common.length, own.length - 1);
-    return both;
+    return both.getBytes(UTF_8);
   }
 
-  private static boolean isEmptyObject(byte[] json) {
-    return new String(json, UTF_8).matches("\\{ *}");
+  private static boolean isEmptyObject(String json) {
+    return json.matches("\\{ *}");
   }
 
   static byte[] withoutRendering(WorkType type, byte[] payload) {

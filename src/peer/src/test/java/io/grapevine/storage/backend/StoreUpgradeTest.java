@@ -56,12 +56,25 @@ class StoreUpgradeTest {
           assertThat(store.payload(ID).orElseThrow().bytes().text())
               .isEqualTo(merged.bytes().text());
           assertThat(store.find(ID).orElseThrow().spec().isBatch()).isTrue();
-          assertThat(store.recall(key(JobSamples.ECHO, merged), _ -> null))
+          assertThat(
+                  store.recall(
+                      key(JobSamples.ECHO, merged), StoredJobs.submitted(1).spec()::withId))
               .containsInstanceOf(Submission.Repeated.class);
           assertThat(text(store, "SELECT count(*) FROM file_uses"))
               .isEqualTo(length > 1 ? "1" : "0");
           assertThat(text(store, "SELECT content_size FROM jobs")).isEqualTo("" + merged.size());
         });
+  }
+
+  @Test
+  void keyOfAClientThatWritesSpacesMatchesTheNewFormToo() {
+    storeOld(JobSamples.ECHO, COMMON, "{'a': 1}\n{'n': 2}\n");
+
+    var repeated = key(JobSamples.ECHO, content(ListTypes.ITEMS, "{'a': 1, 'n': 2}\n"));
+    withStore(
+        store ->
+            assertThat(store.recall(repeated, StoredJobs.submitted(1).spec()::withId))
+                .containsInstanceOf(Submission.Repeated.class));
   }
 
   @Test
