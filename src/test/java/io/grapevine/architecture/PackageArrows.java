@@ -339,6 +339,25 @@ class PackageArrows {
           "org.slf4j");
 
   @ArchTest
+  static final ArchRule layersOfTheSchedulerUseOnlyThoseBelow =
+      layers(
+          "scheduler.queue",
+          "scheduler",
+          "scheduler.market",
+          "scheduler.attempt",
+          "scheduler.dispatch",
+          "scheduler.core");
+
+  @ArchTest
+  static final ArchRule onlyTheIntakeInsertsJobs =
+      noClasses()
+          .that()
+          .haveNameNotMatching(".*[.](JobIntake|JobInserts)([$].*)?")
+          .should()
+          .dependOnClassesThat()
+          .haveFullyQualifiedName(BASE + "storage.rows.JobInserts$Row");
+
+  @ArchTest
   static final ArchRule layersOfTheStoreUseOnlyThoseBelow =
       layers(
           "storage.sql",

@@ -12,7 +12,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Collects the effects of the current event, and assigns sequence numbers to the writes. */
-final class Effects {
+public final class Effects {
   private final int maxWrites;
 
   /** The number of pending writes per job. */
@@ -23,39 +23,39 @@ final class Effects {
   private long latestWrite;
   private int unwritten;
 
-  Effects(int maxWrites) {
+  public Effects(int maxWrites) {
     this.maxWrites = maxWrites;
   }
 
   /** Sets the time of the event that is about to be handled. */
-  void begin(Instant instant) {
+  public void begin(Instant instant) {
     now = instant;
   }
 
   /** Removes and returns the collected effects. */
-  List<SchedulerEffect> take() {
+  public List<SchedulerEffect> take() {
     List<SchedulerEffect> taken = effects;
     effects = new ArrayList<>();
     return taken;
   }
 
   /** The time of the current event. */
-  Instant now() {
+  public Instant now() {
     return now;
   }
 
-  void add(SchedulerEffect effect) {
+  public void add(SchedulerEffect effect) {
     effects.add(effect);
   }
 
   /** Adds an effect that writes a history entry, and returns the write's sequence number. */
-  long write(JobEvent event, @Nullable Content result) {
+  public long write(JobEvent event, @Nullable Content result) {
     add(new SchedulerEffect.Write(nextWrite(event.job()), event, result));
     return latestWrite;
   }
 
   /** Adds an effect that returns a job to the store, and returns the write's sequence number. */
-  long giveBack(JobId job, Duration pause) {
+  public long giveBack(JobId job, Duration pause) {
     add(new SchedulerEffect.GiveBack(nextWrite(job), job, pause));
     return latestWrite;
   }
@@ -67,22 +67,22 @@ final class Effects {
   }
 
   /** Records that one of the job's writes has completed or failed. */
-  void answered(JobId job) {
+  public void answered(JobId job) {
     unwritten--;
     unanswered.computeIfPresent(job, (_, count) -> count == 1 ? null : count - 1);
   }
 
   /** Whether the job has a pending write. */
-  boolean isWriting(JobId job) {
+  public boolean isWriting(JobId job) {
     return unanswered.containsKey(job);
   }
 
-  int unwritten() {
+  public int unwritten() {
     return unwritten;
   }
 
   /** Whether the number of pending writes has reached its limit. */
-  boolean isBehind() {
+  public boolean isBehind() {
     return unwritten >= maxWrites;
   }
 }

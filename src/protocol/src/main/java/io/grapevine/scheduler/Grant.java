@@ -30,7 +30,7 @@ public record Grant(
     long maxPayloadSize,
     ChoiceReason reason) {
 
-  JobEvent.Awarded award(AttemptId attempt, Instant when) {
+  public JobEvent.Awarded award(AttemptId attempt, Instant when) {
     return new JobEvent.Awarded(
         attempt.job(), when, attempt, worker, reservation, token, origin, bids, held, reason);
   }

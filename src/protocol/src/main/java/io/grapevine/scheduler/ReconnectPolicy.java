@@ -30,7 +30,7 @@ public record ReconnectPolicy(
    * The maximum number of reconnections in a row that each last less than a lease. Without a limit,
    * a worker could keep accepting the award and dropping the connection indefinitely.
    */
-  static final int MAX_IN_A_ROW = 8;
+  public static final int MAX_IN_A_ROW = 8;
 
   /** The policy that applies unless the peer is configured otherwise. */
   public static ReconnectPolicy defaults() {
@@ -44,8 +44,8 @@ public record ReconnectPolicy(
   }
 
   /** The delay before the next dial of a lost attempt. */
-  Duration delay(Attempt lost) {
-    int doublings = Math.max(0, lost.reconnects - 1) + lost.failedDials;
+  public Duration delay(int reconnects, int failedDials) {
+    int doublings = Math.max(0, reconnects - 1) + failedDials;
     return new Backoff(delay, maxDelay).after(doublings);
   }
 }

@@ -105,7 +105,7 @@ public sealed interface SchedulerEffect {
     /** Whether {@link Matching} would have made the same choice for this job as for the sample. */
     private boolean suits(Grant grant, JobSpec job) {
       return job.payload().size() <= grant.maxPayloadSize()
-          && (!grant.held() || JobAttempts.mayBeHeld(job.under(grant.origin().declared())))
+          && (!grant.held() || RepeatRules.mayBeHeld(job.under(grant.origin().declared())))
           && job.options().requirements().equals(sample.options().requirements());
     }
   }

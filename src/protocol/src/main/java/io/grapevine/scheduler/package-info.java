@@ -1,13 +1,8 @@
 /**
- * The requester as a pure state machine. {@link io.grapevine.scheduler.Scheduler} takes {@link
- * io.grapevine.scheduler.SchedulerEvent}s with the time and returns {@link
- * io.grapevine.scheduler.SchedulerEffect}s. {@link io.grapevine.scheduler.queue.JobQueue} decides
- * which job is next, {@link io.grapevine.scheduler.Matching} chooses the worker, and {@link
- * io.grapevine.scheduler.Offers} asks for slots. {@link io.grapevine.scheduler.JobAttempts} runs
- * the attempts of one job, {@link io.grapevine.scheduler.FailureDetector} decides when a worker is
- * lost, {@link io.grapevine.scheduler.WriteAhead} delays its messages until the entries that they
- * depend on are durable, and {@link io.grapevine.scheduler.JobRecovery} reloads jobs after a store
- * failure.
+ * The requester as a pure state machine, which takes {@link io.grapevine.scheduler.SchedulerEvent}s
+ * with the time and returns {@link io.grapevine.scheduler.SchedulerEffect}s. From the bottom, its
+ * parts are the packages {@code queue}, {@code market}, {@code attempt}, {@code dispatch} and
+ * {@code core}.
  *
  * <p>Four terms describe a worker's capacity:
  *

@@ -15,6 +15,8 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.message.DeclineReason;
+import io.grapevine.scheduler.market.KnownWorker;
+import io.grapevine.scheduler.market.Reliability;
 import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.util.List;
@@ -130,7 +132,7 @@ class AttemptRecoveryTest {
         .containsExactly(
             reason == DeclineReason.NO_CAPACITY ? "ended #1 NOT_BEGUN" : "ended #1 DECLINED");
     assertThat(fixture.isWaiting()).isTrue();
-    assertThat(fixture.attempts.hasTried(peer(1))).as("it comes last").isTrue();
+    assertThat(fixture.attempts.next.hasTried(peer(1))).as("it comes last").isTrue();
   }
 
   @Test
@@ -208,11 +210,13 @@ class AttemptRecoveryTest {
   void pauseAfterAFailureSurvivesARestart() {
     JobFixture fixture = JobFixture.running().workFailed(1, true).restarted(Duration.ofMillis(400));
     assertThat(
-            fixture.attempts.mayStartAt(new KnownWorker(peer(1), new Reliability()), fixture.now))
+            fixture.attempts.next.mayStartAt(
+                new KnownWorker(peer(1), new Reliability()), fixture.now))
         .isFalse();
     assertThat(Duration.between(START, fixture.whenDue().now)).isEqualTo(Duration.ofSeconds(1));
     assertThat(
-            fixture.attempts.mayStartAt(new KnownWorker(peer(1), new Reliability()), fixture.now))
+            fixture.attempts.next.mayStartAt(
+                new KnownWorker(peer(1), new Reliability()), fixture.now))
         .isTrue();
   }
 

@@ -20,6 +20,8 @@ import io.grapevine.job.message.DeclineReason;
 import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
+import io.grapevine.scheduler.market.Credit;
+import io.grapevine.scheduler.market.Slot;
 import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.util.List;
@@ -279,7 +281,7 @@ class CreditTest {
   void heldJobThatIsLostSpendsNoAttempt(boolean isReplayed) {
     JobFixture job = held();
     job.untilPatienceEnds();
-    assertThat(job.attempts.mayBeHeld()).isFalse();
+    assertThat(job.attempts.next.mayBeHeld()).isFalse();
     job.award(2);
     if (isReplayed) {
       job = job.restarted(Duration.ZERO);

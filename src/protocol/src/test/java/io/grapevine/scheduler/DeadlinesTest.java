@@ -2,6 +2,7 @@ package io.grapevine.scheduler;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.scheduler.core.Deadlines;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.Randomised;
 import java.time.Instant;

@@ -2,6 +2,7 @@ package io.grapevine.scheduler;
 
 import static io.grapevine.testing.JobSamples.START;
 import static io.grapevine.testing.JobSamples.peer;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.Delivery;
@@ -15,6 +16,13 @@ import io.grapevine.job.WorkType;
 import io.grapevine.job.message.Offer;
 import io.grapevine.job.message.Sample;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.scheduler.dispatch.Backlog;
+import io.grapevine.scheduler.dispatch.Dispatcher;
+import io.grapevine.scheduler.dispatch.Matching;
+import io.grapevine.scheduler.dispatch.OfferPlanner;
+import io.grapevine.scheduler.market.Market;
+import io.grapevine.scheduler.market.WaitingJob;
+import io.grapevine.scheduler.market.WorkerRegistry;
 import io.grapevine.scheduler.queue.JobQueue;
 import io.grapevine.scheduler.queue.KindQueue;
 import io.grapevine.testing.JobSamples;
@@ -27,7 +35,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class DispatcherTest {
@@ -37,32 +47,34 @@ class DispatcherTest {
   private final Set<Kind> unannounced = new HashSet<>();
   private final Map<JobId, JobSpec> others = new HashMap<>();
   private final JobSpec job = JobSamples.spec(1, 3, Delivery.AT_LEAST_ONCE);
+  private final Market market = new Market(_ -> 3_200, queue.fairQueue(), effects);
+  private @Nullable OfferPlanner offers;
 
   @Test
   void kindsWithoutWaitingJobsAreForgottenWhenThereAreMany() {
     Dispatcher dispatcher = dispatcher(job);
-    WorkerRegistry waiting = dispatcher.registry(Kind.of(job));
-    WorkerRegistry idle = dispatcher.registry(kind(0));
+    WorkerRegistry waiting = market.registry(Kind.of(job));
+    WorkerRegistry idle = market.registry(kind(0));
 
-    for (int number = 1; number < 3 * Dispatcher.MAX_KINDS; number++) {
-      dispatcher.registry(kind(number));
+    for (int number = 1; number < 3 * Market.MAX_KINDS; number++) {
+      market.registry(kind(number));
     }
 
-    assertThat(dispatcher.registry(Kind.of(job))).isSameAs(waiting);
-    assertThat(dispatcher.registry(kind(0))).isNotSameAs(idle);
+    assertThat(market.registry(Kind.of(job))).isSameAs(waiting);
+    assertThat(market.registry(kind(0))).isNotSameAs(idle);
   }
 
   @Test
   void kindsWithWaitingJobsAreAllKept() {
     Dispatcher dispatcher = dispatcher(job);
     List<WorkerRegistry> registries = new ArrayList<>();
-    for (int number = 2; number < 2 * Dispatcher.MAX_KINDS; number++) {
+    for (int number = 2; number < 2 * Market.MAX_KINDS; number++) {
       waits(number);
-      registries.add(dispatcher.registry(kind(number)));
+      registries.add(market.registry(kind(number)));
     }
 
-    for (int number = 2; number < 2 * Dispatcher.MAX_KINDS; number++) {
-      assertThat(dispatcher.registry(kind(number))).isSameAs(registries.get(number - 2));
+    for (int number = 2; number < 2 * Market.MAX_KINDS; number++) {
+      assertThat(market.registry(kind(number))).isSameAs(registries.get(number - 2));
     }
   }
 
@@ -74,7 +86,8 @@ class DispatcherTest {
 
     dispatcher.dispatch(START.plusSeconds(3));
     assertThat(effects.take()).isEmpty();
-    dispatcher.published(last, 1, 1);
+    requireNonNull(offers).published(last, 1, 1);
+    dispatcher.changed();
     dispatcher.dispatch(START.plusSeconds(3));
     assertThat(effects.take()).isNotEmpty();
     dispatcher.dispatch(START.plusSeconds(20));
@@ -103,21 +116,23 @@ class DispatcherTest {
             .filter(first.sample()::includes)
             .toList();
     for (PeerId worker : workers) {
-      dispatcher.refusalReceived(new Refusal(first.id(), worker, RefusalReason.BUSY, ""), START);
+      requireNonNull(offers)
+          .refusalReceived(new Refusal(first.id(), worker, RefusalReason.BUSY, ""), START);
     }
 
     assertThat(offer(dispatcher, START.plusSeconds(1)).sample().start())
         .isEqualTo(first.sample().start() + 100);
-    assertThat(dispatcher.registry(Kind.of(job)).workers()).hasSameSizeAs(workers);
+    assertThat(market.registry(Kind.of(job)).workers()).hasSameSizeAs(workers);
     offer(dispatcher, START.plusSeconds(2_000));
-    assertThat(dispatcher.registry(Kind.of(job)).workers()).isEmpty();
+    assertThat(market.registry(Kind.of(job)).workers()).isEmpty();
   }
 
   @Test
   void answerToAnUnknownOfferIsIgnored() {
     Dispatcher dispatcher = dispatcher(job);
-    dispatcher.bidReceived(SchedulerFixture.bid(offer(dispatcher, START).id() + 1, 1, 1), START);
-    assertThat(dispatcher.registry(Kind.of(job)).workers()).isEmpty();
+    requireNonNull(offers)
+        .bidReceived(SchedulerFixture.bid(offer(dispatcher, START).id() + 1, 1, 1), START);
+    assertThat(market.registry(Kind.of(job)).workers()).isEmpty();
   }
 
   @Test
@@ -140,9 +155,10 @@ class DispatcherTest {
     dispatcher.changed();
     dispatcher.dispatch(START);
     for (SchedulerEffect effect : effects.take()) {
-      dispatcher.published(((SchedulerEffect.PublishOffer) effect).offer().id(), 1, 1);
+      requireNonNull(offers).published(((SchedulerEffect.PublishOffer) effect).offer().id(), 1, 1);
     }
     waits(3_000);
+    dispatcher.changed();
 
     dispatcher.dispatch(START);
 
@@ -164,16 +180,23 @@ class DispatcherTest {
   private Dispatcher dispatcher(JobSpec waiting) {
     queue.enter(waiting);
     queue.await(waiting.id(), KindQueue.of(waiting));
+    Function<JobId, WaitingJob> jobs = id -> () -> others.getOrDefault(id, waiting);
+    offers =
+        new OfferPlanner(
+            config.self(),
+            market,
+            kind -> !unannounced.contains(kind),
+            queue.fairQueue(),
+            effects,
+            jobs);
     return new Dispatcher(
         config.self(),
-        _ -> 3_200,
-        kind -> !unannounced.contains(kind),
+        market,
+        offers,
         queue,
         new Backlog(queue, effects),
-        new StartBudgets(),
         new Matching(config.policy(), _ -> 0),
-        effects,
-        id -> JobFixture.of(others.getOrDefault(id, waiting)).attempts,
+        jobs,
         (_, _) -> {},
         Randomised.ofSeed(1));
   }

@@ -21,6 +21,7 @@ import io.grapevine.job.message.Offer;
 import io.grapevine.job.selection.Comparison;
 import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
+import io.grapevine.scheduler.core.ActiveJobs;
 import io.grapevine.scheduler.queue.JobQueueLimits;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.Settings;
@@ -221,7 +222,7 @@ class IsolationTest {
     fixture.worker(1, 1, SHORT).accepting(700);
     fixture.submit(sized(900, priority));
     IntStream.range(0, 5).forEach(_ -> fixture.submit(sized(600, NORMAL)));
-    fixture.run(Scheduler.MAX_IDLE_CLAIM.plusSeconds(2));
+    fixture.run(ActiveJobs.MAX_IDLE_CLAIM.plusSeconds(2));
     assertSucceeded(1, 2, 3, 4, 5);
     assertThat(fixture.outcome(0)).isEmpty();
 

@@ -17,6 +17,9 @@ import io.grapevine.job.RefusalReason;
 import io.grapevine.job.message.DeclineReason;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEffect.SendPayload;
+import io.grapevine.scheduler.attempt.AttemptBudget;
+import io.grapevine.scheduler.market.KnownWorker;
+import io.grapevine.scheduler.market.Reliability;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -209,9 +212,13 @@ class JobAttemptsTest {
     for (int dial = 1; dial <= 4; dial++) {
       fixture.award(1).dialFailed(dial);
       Instant failedAt = fixture.now;
-      assertThat(fixture.attempts.mayStartAt(new KnownWorker(peer(1), new Reliability()), failedAt))
+      assertThat(
+              fixture.attempts.next.mayStartAt(
+                  new KnownWorker(peer(1), new Reliability()), failedAt))
           .isFalse();
-      assertThat(fixture.attempts.mayStartAt(new KnownWorker(peer(2), new Reliability()), failedAt))
+      assertThat(
+              fixture.attempts.next.mayStartAt(
+                  new KnownWorker(peer(2), new Reliability()), failedAt))
           .isTrue();
       pauses.add(Duration.between(failedAt, fixture.whenDue().now).toMillis());
     }
@@ -457,8 +464,8 @@ class JobAttemptsTest {
 
     fixture.award(2).confirmed(2).workFailed(2, true);
 
-    assertThat(fixture.attempts.hasTried(peer(1))).isFalse();
-    assertThat(fixture.attempts.hasTried(peer(2))).isTrue();
+    assertThat(fixture.attempts.next.hasTried(peer(1))).isFalse();
+    assertThat(fixture.attempts.next.hasTried(peer(2))).isTrue();
   }
 
   static Failure stopping() {

@@ -5,7 +5,6 @@ import static io.grapevine.testing.JobSamples.content;
 import static io.grapevine.testing.JobSamples.peer;
 import static io.grapevine.testing.JobSamples.receipt;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.fail;
 
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.AwardToken;
@@ -27,9 +26,15 @@ import io.grapevine.job.SlotOrigin;
 import io.grapevine.job.message.DeclineReason;
 import io.grapevine.job.selection.ChoiceReason;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
+import io.grapevine.scheduler.attempt.JobAttempts;
+import io.grapevine.scheduler.market.KnownWorker;
+import io.grapevine.scheduler.market.Market;
+import io.grapevine.scheduler.market.Reliability;
+import io.grapevine.scheduler.market.Slot;
+import io.grapevine.scheduler.market.StartBudgets;
+import io.grapevine.scheduler.market.WorkerRegistry;
 import io.grapevine.scheduler.queue.JobQueue;
 import io.grapevine.testing.JobSamples;
-import io.grapevine.testing.Randomised;
 import io.grapevine.testing.Settings;
 import java.time.Duration;
 import java.time.Instant;
@@ -70,27 +75,10 @@ final class JobFixture {
     this.config = Settings.scheduler(peer(requester));
 
     JobQueue queue = new JobQueue(config.queue());
-    Dispatcher dispatcher = dispatcher(config, queue, effects);
-    this.startBudgets = dispatcher.startBudgets();
-    this.registry = dispatcher.registry(Kind.of(spec));
-    this.attempts =
-        new JobAttempts(
-            spec, START, config, dispatcher, new WaitReasons(dispatcher, queue), effects, () -> {});
-  }
-
-  static Dispatcher dispatcher(SchedulerConfig config, JobQueue queue, Effects effects) {
-    return new Dispatcher(
-        config.self(),
-        _ -> 0,
-        _ -> true,
-        queue,
-        new Backlog(queue, effects),
-        new StartBudgets(),
-        new Matching(config.policy(), _ -> 0),
-        effects,
-        _ -> fail("tests make the awards"),
-        (_, _) -> {},
-        Randomised.ofSeed(1));
+    Market market = new Market(_ -> 0, queue.fairQueue(), effects);
+    this.startBudgets = market.startBudgets();
+    this.registry = market.registry(Kind.of(spec));
+    this.attempts = new JobAttempts(spec, START, config, market, effects, () -> {});
   }
 
   static JobFixture of(JobSpec spec) {
@@ -135,7 +123,7 @@ final class JobFixture {
 
   JobFixture award(int worker, @Nullable Declaration declared) {
     assertThat(wantsSlot()).as("the job wants a slot").isTrue();
-    assertThat(attempts.mayStartAt(new KnownWorker(peer(worker), new Reliability()), now))
+    assertThat(attempts.next.mayStartAt(new KnownWorker(peer(worker), new Reliability()), now))
         .as("worker %d may try", worker)
         .isTrue();
     KnownWorker known = registry.worker(peer(worker));

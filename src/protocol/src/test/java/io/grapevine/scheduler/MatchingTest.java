@@ -20,6 +20,13 @@ import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.Requirements;
 import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.scheduler.attempt.Attempt;
+import io.grapevine.scheduler.dispatch.Matching;
+import io.grapevine.scheduler.market.KnownWorker;
+import io.grapevine.scheduler.market.Reliability;
+import io.grapevine.scheduler.market.Slot;
+import io.grapevine.scheduler.market.WaitingJob;
+import io.grapevine.scheduler.market.WorkerRegistry;
 import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.time.Instant;
@@ -330,7 +337,7 @@ class MatchingTest {
       run(1);
       now = now.plus(hour);
       attempt.end = AttemptEnd.SUCCEEDED;
-      registry.ended(attempt, now);
+      registry.ended(attempt.booking, attempt.end, attempt.slotFor, now);
       worker(1, 1, Duration.ofSeconds(1));
     }
     award(1);
@@ -408,7 +415,7 @@ class MatchingTest {
     now = now.plusSeconds(1);
     attempt.end = AttemptEnd.SUCCEEDED;
     attempt.slotFor = Duration.ofSeconds(3);
-    registry.ended(attempt, now);
+    registry.ended(attempt.booking, attempt.end, attempt.slotFor, now);
   }
 
   private void worker(int number, int slots, @Nullable Duration runTime) {

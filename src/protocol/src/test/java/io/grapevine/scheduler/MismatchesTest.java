@@ -11,6 +11,7 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
+import io.grapevine.scheduler.attempt.Mismatches;
 import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -96,7 +97,7 @@ class MismatchesTest {
         JobFixture.running().workFailed(1, Failure.mismatch("old", "no"), true).restarted(SECOND);
 
     assertThat(job.isWaiting()).isTrue();
-    assertThat(job.attempts.awaitsOtherSchema()).isTrue();
+    assertThat(job.attempts.next.awaitsOtherSchema()).isTrue();
   }
 
   private SchedulerFixture.Machine rejecting(int worker, String schema) {

@@ -8,6 +8,7 @@ import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
 import io.grapevine.job.message.Sample;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.scheduler.market.Offers;
 import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.time.Instant;

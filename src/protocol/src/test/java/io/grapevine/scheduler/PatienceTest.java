@@ -18,6 +18,8 @@ import io.grapevine.job.StartBudget;
 import io.grapevine.job.message.DeclineReason;
 import io.grapevine.libp2p.discovery.Discovery;
 import io.grapevine.scheduler.SchedulerFixture.Machine;
+import io.grapevine.scheduler.market.KnownWorker;
+import io.grapevine.scheduler.market.Reliability;
 import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.time.Instant;
@@ -94,7 +96,7 @@ class PatienceTest {
     JobFixture job = overdue(options()).during(HOUR);
 
     assertThat(job.wantsSlot()).isTrue();
-    assertThat(job.attempts.mayStartAt(new KnownWorker(peer(1), new Reliability()), job.now))
+    assertThat(job.attempts.next.mayStartAt(new KnownWorker(peer(1), new Reliability()), job.now))
         .isFalse();
     assertCarriesOn(job);
   }

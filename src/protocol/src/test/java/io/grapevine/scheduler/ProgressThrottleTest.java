@@ -4,6 +4,7 @@ import static io.grapevine.testing.JobSamples.START;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.Progress;
+import io.grapevine.scheduler.attempt.ProgressThrottle;
 import java.time.Duration;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;

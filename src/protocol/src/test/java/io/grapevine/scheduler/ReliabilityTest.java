@@ -5,6 +5,7 @@ import static io.grapevine.testing.JobSamples.job;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.AttemptEnd;
+import io.grapevine.scheduler.market.Reliability;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -36,6 +36,7 @@ import io.grapevine.job.selection.Load;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.Comparables;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
+import io.grapevine.scheduler.core.Scheduler;
 import io.grapevine.scheduler.queue.Lanes;
 import io.grapevine.testing.Randomised;
 import io.grapevine.testing.Settings;

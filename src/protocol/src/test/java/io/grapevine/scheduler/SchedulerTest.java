@@ -27,6 +27,7 @@ import io.grapevine.job.message.Bid;
 import io.grapevine.job.selection.Attributes;
 import io.grapevine.job.selection.ScoredBid;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.scheduler.core.ActiveJobs;
 import io.grapevine.scheduler.queue.JobQueueLimits;
 import io.grapevine.testing.Settings;
 import io.grapevine.testing.StoredLanes;
@@ -563,7 +564,7 @@ class SchedulerTest {
   @Test
   void jobIsNotLostIfItsReturnToTheStoreFails() {
     fixture.resume(1);
-    fixture.now = fixture.now.plus(Scheduler.MAX_IDLE_CLAIM);
+    fixture.now = fixture.now.plus(ActiveJobs.MAX_IDLE_CLAIM);
     List<SchedulerEffect> effects =
         fixture.scheduler.handle(new SchedulerEvent.DeadlineReached(), fixture.now);
     fixture.handle(

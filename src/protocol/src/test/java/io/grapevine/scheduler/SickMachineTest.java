@@ -33,8 +33,8 @@ class SickMachineTest {
     List<Duration> pauses = new ArrayList<>();
     for (int award = 1; award <= 60; award++) {
       job.award(1).declined(award, DeclineReason.NO_CAPACITY);
-      pauses.add(job.attempts.backoffLeft(job.now));
-      assertThat(job.restarted(Duration.ZERO).attempts.backoffLeft(job.now))
+      pauses.add(job.attempts.next.backoffLeft(job.now));
+      assertThat(job.restarted(Duration.ZERO).attempts.next.backoffLeft(job.now))
           .isEqualTo(pauses.getLast());
       job.whenDue();
     }

@@ -14,6 +14,7 @@ import io.grapevine.job.Outcome;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.WaitReason.Cause;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
+import io.grapevine.scheduler.market.StalledTrees;
 import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.util.HashSet;

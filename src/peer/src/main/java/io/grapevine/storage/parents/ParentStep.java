@@ -31,7 +31,7 @@ import io.grapevine.job.data.Bytes;
 import io.grapevine.job.data.DamagedDataException;
 import io.grapevine.job.data.WellFormedText;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.scheduler.StalledTrees;
+import io.grapevine.scheduler.market.StalledTrees;
 import io.grapevine.storage.files.SqlJobFiles.Role;
 import io.grapevine.storage.jobs.JobCache;
 import io.grapevine.storage.jobs.JobIntake;

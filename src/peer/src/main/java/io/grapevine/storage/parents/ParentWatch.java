@@ -6,7 +6,7 @@ import io.grapevine.coordination.loop.PeriodicTask;
 import io.grapevine.files.DiskFullException;
 import io.grapevine.job.JobId;
 import io.grapevine.job.WaitReason.Cause;
-import io.grapevine.scheduler.StalledTrees;
+import io.grapevine.scheduler.market.StalledTrees;
 import io.grapevine.storage.rows.JobTables;
 import io.grapevine.storage.sql.Sql;
 import java.io.IOException;

@@ -2,6 +2,7 @@ package io.grapevine.storage.sql;
 
 import io.grapevine.coordination.StoreAccessException;
 import io.grapevine.coordination.StoreFault;
+import io.grapevine.coordination.store.KeyTakenException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;

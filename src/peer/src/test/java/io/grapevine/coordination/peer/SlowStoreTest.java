@@ -41,7 +41,7 @@ class SlowStoreTest {
   @Test
   void storeThatIsBehindGetsNoNewJobsButStillAnswersRepeatedRequests() {
     bench.submit(request("x", "key"));
-    Submission slow = SchedulerDriver.unavailable(StoreFault.SLOW);
+    Submission slow = Submitter.unavailable(StoreFault.SLOW);
 
     isBehind = true;
     assertThat(bench.peer.submit(request("x"))).isEqualTo(slow);

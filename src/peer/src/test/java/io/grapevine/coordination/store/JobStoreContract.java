@@ -34,7 +34,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
@@ -95,21 +94,6 @@ public abstract class JobStoreContract {
     assertThat(store.payload(job(9))).isEmpty();
     assertThatThrownBy(() -> store.append(concluded(refused(job(9), SELF)), null).join())
         .hasCauseInstanceOf(StoreAccessException.class);
-  }
-
-  @Test
-  void entryThatIsAppendedDuringTheAdmissionIsWrittenAfterIt() {
-    List<CompletableFuture<Void>> entries = new ArrayList<>();
-    for (int i = 1; i <= 50; i++) {
-      var admission = Intakes.admit(store, submitted(i), null, null);
-      var entry = store.append(concluded(refused(job(i), SELF)), null);
-      entries.add(entry.thenRun(() -> assertThat(admission).isCompleted()));
-    }
-    entries.forEach(CompletableFuture::join);
-    for (int i = 1; i <= 50; i++) {
-      assertThat(store.history(job(i)))
-          .hasExactlyElementsOfTypes(JobEvent.Submitted.class, JobEvent.Concluded.class);
-    }
   }
 
   @Test

@@ -17,7 +17,7 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.WaitReason.Cause;
 import io.grapevine.job.WorkType;
-import io.grapevine.scheduler.StalledTrees;
+import io.grapevine.scheduler.market.StalledTrees;
 import io.grapevine.storage.backend.SmallDiskWorld.Plan;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.Randomised;

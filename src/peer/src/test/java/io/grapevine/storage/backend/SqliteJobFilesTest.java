@@ -17,7 +17,7 @@ import io.grapevine.job.JobOptions;
 import io.grapevine.job.WaitReason.Cause;
 import io.grapevine.job.data.Blob;
 import io.grapevine.job.data.Digest;
-import io.grapevine.scheduler.StalledTrees;
+import io.grapevine.scheduler.market.StalledTrees;
 import io.grapevine.storage.JobStoreConfig;
 import io.grapevine.storage.maintenance.FileRetention;
 import io.grapevine.storage.parents.ParentWatch;

@@ -5,7 +5,6 @@ import static io.grapevine.starter.handlers.ClientViews.internal;
 import io.grapevine.client.BatchItemResult;
 import io.grapevine.client.JobBuilder;
 import io.grapevine.client.JobClient;
-import io.grapevine.client.JobFailedException;
 import io.grapevine.client.JobId;
 import io.grapevine.client.JobInfo;
 import io.grapevine.client.JobInterceptor;
@@ -26,20 +25,17 @@ import io.grapevine.coordination.schedule.Recurrence;
 import io.grapevine.coordination.schedule.Schedule;
 import io.grapevine.coordination.schedule.ScheduleService;
 import io.grapevine.coordination.store.Deletions;
-import io.grapevine.coordination.store.FailedPart;
 import io.grapevine.coordination.store.JobPage;
 import io.grapevine.coordination.store.JobQuery;
 import io.grapevine.coordination.store.Releases;
 import io.grapevine.coordination.store.Retries;
 import io.grapevine.coordination.tree.Child;
 import io.grapevine.coordination.tree.ChildList;
-import io.grapevine.coordination.tree.JobTrees;
 import io.grapevine.job.BackoffPolicy;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.ListTypes;
-import io.grapevine.job.Outcome;
 import io.grapevine.job.WorkType;
 import io.grapevine.starter.payloads.PathModule;
 import io.grapevine.starter.payloads.Payloads;
@@ -47,52 +43,32 @@ import io.grapevine.starter.settings.JobProperties;
 import io.grapevine.starter.transactions.JobTransactions;
 import io.grapevine.starter.transactions.JobTransactions.Change;
 import io.grapevine.starter.transactions.JobTransactions.Operation;
-import io.grapevine.work.WorkHandler;
-import io.grapevine.work.runner.CurrentJob;
 import io.grapevine.work.runner.HandlerCatalog;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
-import org.springframework.dao.DataAccessException;
 import org.springframework.util.Assert;
 
 /** The {@link JobClient} that calls the peer of this process directly. */
 public final class PeerJobClient implements JobClient, SmartLifecycle {
-  private static final int SCHEDULES_PER_PAGE = 100;
-
-  /**
-   * Runs store reads and the application's callbacks, which must stay off the peer's event loop.
-   */
-  private static final Executor VIRTUAL =
-      task -> Thread.ofVirtual().name("grapevine-result").start(task);
 
   private static final int ATTEMPTS = 10;
   private static final Duration FIRST_DELAY = Duration.ofSeconds(20);
 
   private final Supplier<Parts> parts;
-  private final Runnable beforeWaiting;
   private final String name;
-
-  /** The completion checks for the result futures that are still pending. */
-  private final Set<Runnable> pending = ConcurrentHashMap.newKeySet();
-
-  private volatile boolean stopped;
+  private final JobResults results;
+  private final ClientSchedules schedules;
 
   /** The client's dependencies. */
   public record Parts(
@@ -116,7 +92,8 @@ public final class PeerJobClient implements JobClient, SmartLifecycle {
    */
   public PeerJobClient(Supplier<Parts> parts, Runnable beforeWaiting, String name) {
     this.parts = parts;
-    this.beforeWaiting = beforeWaiting;
+    this.results = new JobResults(this, parts, beforeWaiting);
+    this.schedules = new ClientSchedules(this, parts, name);
     this.name = name;
   }
 
@@ -188,12 +165,12 @@ public final class PeerJobClient implements JobClient, SmartLifecycle {
         .build();
   }
 
-  private PeerCoordination service() {
+  PeerCoordination service() {
     return parts.get().coordination();
   }
 
   /** Calls the store, and translates its internal exception to {@link JobStoreException}. */
-  private static <T> T callStore(Supplier<T> store) {
+  static <T> T callStore(Supplier<T> store) {
     try {
       return store.get();
     } catch (StoreAccessException failed) {
@@ -201,7 +178,7 @@ public final class PeerJobClient implements JobClient, SmartLifecycle {
     }
   }
 
-  private static void updateStore(Runnable store) {
+  static void updateStore(Runnable store) {
     try {
       store.run();
     } catch (StoreAccessException failed) {
@@ -212,13 +189,6 @@ public final class PeerJobClient implements JobClient, SmartLifecycle {
   /** Returns the support for transactions if the caller is in one that submissions join. */
   Optional<JobTransactions> transaction() {
     return Optional.of(parts.get().transactions()).filter(JobTransactions::isInTransaction);
-  }
-
-  /** Changes a schedule now, or after the commit of the caller's transaction. */
-  private void change(Operation operation, String schedule, Runnable action) {
-    transaction()
-        .ifPresentOrElse(
-            it -> it.defer(new Change(operation, schedule, action)), () -> updateStore(action));
   }
 
   JobId submit(JobRequest request) {
@@ -301,12 +271,12 @@ public final class PeerJobClient implements JobClient, SmartLifecycle {
     return ClientViews.job(job, service().names());
   }
 
-  private Optional<Job> stored(JobId id) {
+  Optional<Job> stored(JobId id) {
     awaitArrival(id);
     return callStore(() -> service().store().find(internal(id)));
   }
 
-  private void requireCommitted(JobId id, String action) {
+  void requireCommitted(JobId id, String action) {
     if (parts.get().transactions().awaitsCommitOfCaller(internal(id))) {
       throw new IllegalStateException(
           "Job %s is not available until this transaction has ended. %s afterwards, as in a @TransactionalEventListener."
@@ -314,114 +284,21 @@ public final class PeerJobClient implements JobClient, SmartLifecycle {
     }
   }
 
-  private void awaitArrival(JobId id) {
+  void awaitArrival(JobId id) {
     parts.get().transactions().awaitArrival(internal(id));
   }
 
   @Override
   public List<BatchItemResult> items(JobId batch) {
-    awaitArrival(batch);
-    List<BatchItemResult> items = new ArrayList<>();
-    List<JobTrees.Ended> page;
-    do {
-      page = callStore(() -> service().store().trees().endedAfter(internal(batch), items.size()));
-      page.forEach(
-          it -> items.add(new ClientViews.Item(it, () -> view(it.job(), it.result().get()))));
-    } while (!page.isEmpty());
-    // This check comes last, because a deletion between two pages would shorten the list.
-    var _ =
-        stored(batch)
-            .filter(it -> it.spec().isBatch() || it.isParent())
-            .orElseThrow(() -> unknown(batch));
-    items.sort(Comparator.comparingInt(BatchItemResult::index));
-    return items;
+    return results.items(batch);
   }
 
   @Override
   public CompletableFuture<JobResult> result(JobId id) {
-    if (CurrentJob.get()
-            .filter(job -> job.handler().concurrency() == WorkHandler.FOUND_BY_WORKER)
-            .isPresent()
-        && service().store().find(internal(id)).filter(job -> job.status().isFinal()).isEmpty()) {
-      throw new IllegalStateException(
-          "This handler shares its slots, so waiting for another job could deadlock. Set"
-              + " concurrency on its @JobHandler, or submit the next step with after or pipe.");
-    }
-    beforeWaiting.run();
-    CompletableFuture<JobResult> future = new CompletableFuture<>();
-    Runnable check = () -> completeIfFinished(id, future);
-    // Register the watch before the first check, so that no outcome is missed in between.
-    var watch = service().watchEnd(internal(id), () -> VIRTUAL.execute(check));
-    pending.add(check);
-    var _ =
-        future.whenComplete(
-            (_, _) -> {
-              watch.close();
-              pending.remove(check);
-            });
-    VIRTUAL.execute(check);
-    return future;
+    return results.result(id);
   }
 
-  private void completeIfFinished(JobId id, CompletableFuture<JobResult> future) {
-    try {
-      // A job is stored before it is deleted from the outbox, so the second lookup cannot miss it.
-      Optional<Job> job = stored(id);
-      if (job.isEmpty() && !isPending(id)) {
-        job = Optional.of(stored(id).orElseThrow(() -> unknown(id)));
-      }
-      Outcome outcome = job.map(Job::outcome).orElse(null);
-      if (outcome != null) {
-        future.complete(resultOf(job.orElseThrow(), outcome));
-      } else if (stopped) {
-        throw new IllegalStateException(
-            "The application stopped before job %s finished.".formatted(id));
-      }
-    } catch (JobStoreException | DataAccessException outage) {
-      // The next poll tries again, unless the client has stopped.
-      if (stopped) {
-        future.completeExceptionally(outage);
-      }
-    } catch (RuntimeException failure) {
-      future.completeExceptionally(failure);
-    }
-  }
-
-  private boolean isPending(JobId id) {
-    return parts.get().transactions().isPending(internal(id));
-  }
-
-  private JobResult resultOf(Job job, Outcome outcome) {
-    if (!outcome.hasResult()) {
-      throw new JobFailedException(
-          view(job),
-          callStore(() -> FailedPart.of(job, service().store()))
-              .map(
-                  part ->
-                      "\n" + part.describe(service().names()) + "\n" + part.stackTrace().orElse(""))
-              .orElse(""));
-    }
-    JobId id = ClientViews.id(job.id());
-    Content content =
-        callStore(() -> service().store().result(job.id())).orElseThrow(() -> unknown(id));
-    return view(job.id(), content);
-  }
-
-  private JobResult view(io.grapevine.job.JobId job, Content result) {
-    if (callStore(() -> service().store().files().isAnyGone(job, result))) {
-      throw new NoSuchElementException(
-          "Job %s succeeded, but one of its result files has since been deleted.".formatted(job));
-    }
-    return new ClientViews.Result(
-        ClientViews.id(job),
-        result,
-        parts.get().payloads(),
-        digests -> {
-          var _ = service().store().files().recordDownload(job, name, digests);
-        });
-  }
-
-  private static NoSuchElementException unknown(JobId id) {
+  static NoSuchElementException unknown(JobId id) {
     return new NoSuchElementException(
         "The store has no job %s. It was rolled back or deleted, or is in another store."
             .formatted(id));
@@ -429,47 +306,7 @@ public final class PeerJobClient implements JobClient, SmartLifecycle {
 
   @Override
   public JobResult await(JobId id, Duration limit) throws InterruptedException, TimeoutException {
-    requireCommitted(id, "Wait for it");
-    CompletableFuture<JobResult> future = result(id);
-    try {
-      return future.get(TimeUnit.NANOSECONDS.convert(limit), TimeUnit.NANOSECONDS);
-    } catch (TimeoutException late) {
-      // Check once more: with a short limit, the wait can time out before the first check, even
-      // though the job has finished.
-      completeIfFinished(id, future);
-      if (!future.isDone()) {
-        throw new TimeoutException(
-            "Job %s did not finish within %s.%s".formatted(id, limit, hint(id)));
-      }
-      return completed(future);
-    } catch (ExecutionException failed) {
-      return completed(future);
-    } finally {
-      future.cancel(false);
-    }
-  }
-
-  /**
-   * Returns a hint if no worker offers the job's type. A misspelt type is the usual cause of a
-   * timeout.
-   */
-  private String hint(JobId id) {
-    return stored(id)
-        .map(job -> job.spec().type())
-        .filter(
-            type ->
-                service().workers().stream()
-                    .noneMatch(one -> one.announcement().workTypes().contains(type)))
-        .map(type -> " No worker offers the type " + type + ".")
-        .orElse("");
-  }
-
-  private static JobResult completed(CompletableFuture<JobResult> future) {
-    if (future.isCompletedExceptionally()) {
-      // The exception was created on another thread, so give it the caller's stack trace.
-      throw (RuntimeException) future.exceptionNow().fillInStackTrace();
-    }
-    return future.resultNow();
+    return results.await(id, limit);
   }
 
   @Override
@@ -590,24 +427,9 @@ public final class PeerJobClient implements JobClient, SmartLifecycle {
     updateStore(() -> queues().setRateLimit(new WorkType(type), null));
   }
 
-  private ScheduleService scheduling() {
-    return parts.get().schedules();
-  }
-
   public void schedule(
       String schedule, Recurrence recurrence, JobRequest job, Schedule.Origin origin) {
-    if (transaction().isPresent()) {
-      callStore(() -> scheduling().refusal(schedule, job)).ifPresent(PeerJobClient::accepted);
-    }
-    change(
-        Operation.PUT_SCHEDULE,
-        schedule,
-        () -> {
-          if (scheduling().put(schedule, recurrence, job, origin, null)
-              instanceof ScheduleService.Refused(Submission reason)) {
-            accepted(reason);
-          }
-        });
+    schedules.put(schedule, recurrence, job, origin);
   }
 
   public boolean isOwn(Schedule schedule) {
@@ -615,57 +437,27 @@ public final class PeerJobClient implements JobClient, SmartLifecycle {
   }
 
   public Optional<Schedule> findSchedule(String schedule) {
-    return scheduling().find(new Schedule.Id(schedule, name));
-  }
-
-  private Schedule own(String schedule) {
-    return findSchedule(schedule).orElseThrow(() -> unknownSchedule(schedule));
-  }
-
-  private boolean isStored(String schedule) {
-    return callStore(() -> findSchedule(schedule)).isPresent();
-  }
-
-  private static NoSuchElementException unknownSchedule(String schedule) {
-    return new NoSuchElementException("There is no schedule " + schedule + ".");
+    return schedules.findSchedule(schedule);
   }
 
   @Override
   public List<ScheduleInfo> schedules() {
-    List<ScheduleInfo> all = new ArrayList<>();
-    List<Schedule> page;
-    do {
-      // Read in pages, because a stored schedule includes its payload.
-      var after = new Schedule.Id(all.isEmpty() ? "" : all.getLast().name(), name);
-      page = callStore(() -> scheduling().list(name, after, SCHEDULES_PER_PAGE));
-      page.forEach(it -> all.add(ClientViews.schedule(it)));
-    } while (page.size() == SCHEDULES_PER_PAGE);
-    return List.copyOf(all);
+    return schedules.schedules();
   }
 
   @Override
   public void setSchedulePaused(String schedule, boolean paused) {
-    transaction()
-        .ifPresent(
-            open -> {
-              if (!open.scheduleExistsAfterCommit(schedule).orElseGet(() -> isStored(schedule))) {
-                throw unknownSchedule(schedule);
-              }
-            });
-    change(Operation.PAUSE_SCHEDULE, schedule, () -> scheduling().setPaused(own(schedule), paused));
+    schedules.setSchedulePaused(schedule, paused);
   }
 
   @Override
   public Optional<JobId> runSchedule(String schedule) {
-    return callStore(() -> scheduling().run(own(schedule))).map(job -> ClientViews.id(job.id()));
+    return schedules.runSchedule(schedule);
   }
 
   @Override
   public void deleteSchedule(String schedule) {
-    change(
-        Operation.DELETE_SCHEDULE,
-        schedule,
-        () -> scheduling().delete(new Schedule.Id(schedule, name)));
+    schedules.deleteSchedule(schedule);
   }
 
   // Lifecycle
@@ -679,13 +471,12 @@ public final class PeerJobClient implements JobClient, SmartLifecycle {
    */
   @Override
   public void stop() {
-    stopped = true;
-    pending.forEach(Runnable::run);
+    results.stop();
   }
 
   @Override
   public boolean isRunning() {
-    return !stopped;
+    return !results.isStopped();
   }
 
   /** Stops directly after {@code PeerDrain}. */
