@@ -235,6 +235,32 @@ class SpreadTest {
     assertThat(far.done).as("large files").isZero();
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "0, 1, 0.1",
+    "0, 4, 0.1",
+    "0, 2, 0.5",
+    "1, 2, 0.1",
+    "2, 2, 0.1",
+    "2, 1, 0.2",
+    "3, 2, 0.2",
+    "8, 2, 0.1"
+  })
+  void oneLargePayloadDoesNotKeepItsMachineOutOfTheNextBurst(
+      int earlierJobs, int cores, double work) {
+    machines(cores, 1, cores, 1);
+    machines.forEach(each -> each.down.nanosPerByte = 300);
+    oneByOne(earlierJobs, work);
+    requester.payloadSize = 8_000_000;
+    oneByOne(1, work);
+    requester.payloadSize = 100;
+    machines.forEach(each -> each.done = 0);
+
+    burst(nCopies(12, work));
+
+    assertThat(machines).allSatisfy(each -> assertThat(each.done).isBetween(4, 8));
+  }
+
   /** Gives a machine a round trip of 80 ms, and a megabyte a second in each direction. */
   private static void moveAway(Machine machine) {
     machine.trip = Duration.ofMillis(80);

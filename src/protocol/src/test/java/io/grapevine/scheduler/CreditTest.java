@@ -73,7 +73,7 @@ class CreditTest {
   void waitAtTheWorkerIsNotTakenForASlowLink() {
     Credit credit = credit(SECOND, MEGABYTE, 0.9);
     assertThat(credit.succeeded(SLOT, new Usage(SECOND, MEGABYTE, 0), 60, true))
-        .isBetween(1.9, 2.0);
+        .isBetween(1.0, 1.1);
     assertThat(credit.transferSeconds(MEGABYTE)).isBetween(0.89, 0.91);
   }
 

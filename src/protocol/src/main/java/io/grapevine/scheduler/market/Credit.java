@@ -94,7 +94,8 @@ public final class Credit {
    * @param seconds the time in seconds from the award to the result
    * @param mayHaveWaited whether {@code seconds} may include waiting for a slot, which makes it
    *     only an upper bound for the transfer time
-   * @return the seconds that the job would have taken with a free slot
+   * @return the seconds that the job would have taken with a free slot, and without the transfer of
+   *     large content, which tells how fast the link is and not the machine
    */
   public double succeeded(Slot used, Usage usage, double seconds, boolean mayHaveWaited) {
     double run = usage.runTime().toNanos() / 1e9;
@@ -111,7 +112,9 @@ public final class Credit {
       linkSeconds = linkSeconds / 2 + moving;
       linkBytes = linkBytes / 2 + bytes;
     }
-    return mayHaveWaited ? Math.min(seconds, run + gap(usage.payloadSize())) : seconds;
+    return mayHaveWaited || bytes > SMALL_SIZE
+        ? Math.min(seconds, run + awardTimes.expected())
+        : seconds;
   }
 
   /** Stops prefetching: the worker gets no more held jobs until its next success. */

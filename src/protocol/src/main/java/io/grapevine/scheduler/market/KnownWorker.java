@@ -519,26 +519,19 @@ public final class KnownWorker {
   }
 
   /**
-   * Returns the expected seconds from award to result. The estimate rises if most of the worker's
-   * current runs take longer than usual, so a slowdown is noticed before any result arrives.
+   * Returns the expected seconds from award to result, without transfers. The estimate rises if
+   * most of the worker's current runs take longer than usual, so a slowdown is noticed before any
+   * result arrives.
    *
    * @param usual the usual time in seconds for all workers of this kind; 0 if it is not known
    */
   public double expectedSeconds(double usual, Instant now) {
-    return Math.max(
-        usualSeconds(usual), Math.max(median(running.values(), now), median(latest, now)));
+    return Math.max(usualSeconds(usual), Math.max(runningSeconds(now), median(latest, now)));
   }
 
-  /**
-   * Returns the expected seconds for a specific job, whose payload may take longer to transfer than
-   * a typical one.
-   */
+  /** Returns the expected seconds for a specific job, including the transfer of its payload. */
   public double expectedSeconds(JobSpec job, double usual, Instant now) {
-    double own = credit.transferSeconds(job.payload().size());
-    return Math.max(
-        own,
-        expectedSeconds(usual, now)
-            + Math.max(0, own - credit.transferSeconds(credit.usualPayloadSize())));
+    return expectedSeconds(usual, now) + credit.transferSeconds(job.payload().size());
   }
 
   /**
@@ -546,8 +539,8 @@ public final class KnownWorker {
    * time; 0 if those runs started before {@code since}.
    */
   double overrunSince(Instant since, double usual, Instant now) {
-    double seconds = median(running.values(), now);
-    return seconds * 1e3 > now.toEpochMilli() - since.toEpochMilli() + 1
+    double seconds = runningSeconds(now);
+    return median(running.values(), now) * 1e3 > now.toEpochMilli() - since.toEpochMilli() + 1
         ? 0
         : seconds - usualSeconds(usual);
   }
@@ -567,7 +560,7 @@ public final class KnownWorker {
    * overdue.
    */
   public @Nullable Duration freeIn(double usual, Instant now) {
-    double each = expectedSeconds(usual, now);
+    double each = expectedSeconds(usual, now) + usualTransferSeconds();
     double left =
         running.values().stream()
             .mapToDouble(stopwatch -> each - stopwatch.seconds(now))
@@ -582,7 +575,16 @@ public final class KnownWorker {
    */
   public boolean isRunningLate(double usual, Instant now) {
     double last = latest.isEmpty() ? 0 : latest.getLast().seconds(now);
-    return median(running.values(), now) > Math.max(usualSeconds(usual), last) * LATE_FACTOR;
+    return runningSeconds(now) > Math.max(usualSeconds(usual), last) * LATE_FACTOR;
+  }
+
+  /** How long most of the current attempts have been running, without their transfers. */
+  private double runningSeconds(Instant now) {
+    return Math.max(0, median(running.values(), now) - usualTransferSeconds());
+  }
+
+  private double usualTransferSeconds() {
+    return credit.transferSeconds(credit.usualPayloadSize());
   }
 
   private static double median(Collection<Stopwatch> stopwatches, Instant now) {
@@ -634,7 +636,7 @@ public final class KnownWorker {
    * @param isEligible whether {@link Matching} would let it have the job
    */
   public ScoredBid scored(boolean isEligible, double usual, Instant now) {
-    double seconds = expectedSeconds(usual, now);
+    double seconds = expectedSeconds(usual, now) + usualTransferSeconds();
     int free = free(now);
     // A BUSY response includes no load figures, but implies that every slot is taken.
     int taken = Math.max(running.size() + foreign, reportedBusy ? load.slots() - free : 0);
