@@ -23,9 +23,6 @@ final class Network {
   /** Whether most jobs take only milliseconds, so that workers hold some. */
   boolean hasShortJobs;
 
-  /** Whether draining workers announce their stop, which those of older versions do not. */
-  boolean announcesStops = true;
-
   /** The time that each byte of a large payload takes. */
   long nanosPerByte;
 

@@ -138,7 +138,7 @@ final class SimulatedWorker {
       case WorkerEffect.CheckAttempt(Assignment assignment) -> check(assignment);
       case WorkerEffect.AnnounceStop(Assignment assignment) -> {
         WorkStream stream = streams.get(assignment);
-        if (network.announcesStops && stream != null && stream.confirmed) {
+        if (stream != null && stream.confirmed) {
           send(assignment, new AttemptEvent.StopAnnounced(assignment.attempt()));
         }
       }

@@ -107,7 +107,6 @@ final class Simulation {
     hasBrokenWorker = Math.floorMod(seed, 3) == 0;
     world = new World(random, FaultRates.any(random), transcript);
     network = new Network(world);
-    network.announcesStops = seed % 4 != 0;
     boolean hasSlowLinks = Math.floorMod(seed, 5) == 3;
     network.nanosPerByte = hasSlowLinks ? random.nextLong(100, 3_000) : 0;
     maxBytes = hasSlowLinks ? 1 << 20 : 1_000;
@@ -713,7 +712,7 @@ final class Simulation {
   /** A rented machine may be killed before its worker has handed anything back. */
   private void stopOrKill(SimulatedPeer peer) {
     boolean isStormy = !world.faults().equals(FaultRates.calm());
-    if (network.announcesStops && isStormy && peer.isAlive() && world.chance(0.5)) {
+    if (isStormy && peer.isAlive() && world.chance(0.5)) {
       die(peer, world.upTo(4_000));
     } else {
       peer.tellWorker(new WorkerEvent.StopRequested());

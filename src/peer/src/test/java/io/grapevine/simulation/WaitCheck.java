@@ -4,6 +4,8 @@ import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.WaitReason;
+import io.grapevine.scheduler.core.ActiveJobs;
+import io.grapevine.scheduler.market.QuarantinePolicy;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -12,15 +14,19 @@ import java.util.stream.Stream;
 /**
  * Checks that no due job waits long beside an idle, healthy worker that suits it, unless its
  * requester gives a true reason. The truth comes from the workers and the histories, and not from
- * the scheduler. Whatever the reason, no job waits beside an idle worker for more than eleven
- * minutes after another worker last ran a job. The world must have one requester and one work type.
+ * the scheduler. Whatever the reason, no job waits beside an idle worker for longer than a
+ * quarantine and its backoffs. The world must have one requester and one work type.
  */
 final class WaitCheck {
   /** A last attempt may wait a minute for another worker, and then half a minute in the store. */
   private static final int MAX_UNEXPLAINED_SECONDS = 100;
 
-  /** A quarantine lasts ten minutes, and a last attempt waits for one. */
-  private static final int MAX_WITHHELD_SECONDS = 660;
+  /** After a quarantine, a job may still wait for its last attempt, and then in the store. */
+  private static final long MAX_WITHHELD_SECONDS =
+      QuarantinePolicy.BASELINE_TIME
+          .plus(QuarantinePolicy.LAST_ATTEMPT_WAIT)
+          .plus(ActiveJobs.MAX_BACKOFF)
+          .toSeconds();
 
   private final Network network;
   private final Safety safety;
@@ -73,7 +79,7 @@ final class WaitCheck {
             .merge(new Start(job.id(), starts), 1, Integer::sum);
     Safety.require(
         seconds <= MAX_WITHHELD_SECONDS,
-        "no job is kept from an idle worker for more than eleven minutes after another one worked",
+        "no job is kept from an idle worker for longer than a quarantine and its backoffs",
         idle,
         job);
   }

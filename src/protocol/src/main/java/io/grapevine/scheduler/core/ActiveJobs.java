@@ -50,7 +50,7 @@ public final class ActiveJobs {
    * The maximum time until a job that was returned to the store during a backoff can be claimed
    * again. This ensures that a worker which is new or has left quarantine gets it within a minute.
    */
-  private static final Duration MAX_BACKOFF = Duration.ofSeconds(45);
+  public static final Duration MAX_BACKOFF = Duration.ofSeconds(45);
 
   /** The jobs whose histories have to be read again. */
   final JobRecovery recovery = new JobRecovery();

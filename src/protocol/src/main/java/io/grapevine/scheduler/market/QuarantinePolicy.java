@@ -37,13 +37,13 @@ public record QuarantinePolicy(WorkerRegistry registry) {
    * How long after its last work a worker still serves as the baseline that other workers are
    * compared with.
    */
-  private static final Duration BASELINE_TIME = Duration.ofMinutes(10);
+  public static final Duration BASELINE_TIME = Duration.ofMinutes(10);
 
   /**
    * How long a job's last attempt waits for a worker that has gone offline, or that does not start
    * the job when it is awarded.
    */
-  private static final Duration LAST_ATTEMPT_WAIT = Duration.ofMinutes(1);
+  public static final Duration LAST_ATTEMPT_WAIT = Duration.ofMinutes(1);
 
   /**
    * How long a job stays in the store if it was moved there to save memory while its last attempt
