@@ -156,9 +156,9 @@ public abstract class PageFixture {
     Outcome outcome =
         new Outcome(id, spec.type(), JobStatus.SUCCEEDED, peer.peerId(), worker, 1, null, receipt);
     JobStore store = peer.store();
-    return CompletableFuture.allOf(
-            Intakes.admit(store, new JobEvent.Submitted(id, at, spec, peer.peerId()), null, null),
-            store.append(new JobEvent.Concluded(id, at.plusSeconds(1), outcome), result))
+    return Intakes.admit(store, new JobEvent.Submitted(id, at, spec, peer.peerId()), null, null)
+        .thenCompose(
+            _ -> store.append(new JobEvent.Concluded(id, at.plusSeconds(1), outcome), result))
         .thenApply(_ -> id);
   }
 

@@ -380,8 +380,8 @@ class CallbackSenderTest {
   }
 
   private CompletableFuture<Void> finishLater(int number, String url) {
-    var _ = Intakes.admit(store, withCallback(submitted(number), url), null, null);
-    return store.append(refused(number), null);
+    return Intakes.admit(store, withCallback(submitted(number), url), null, null)
+        .thenCompose(_ -> store.append(refused(number), null));
   }
 
   private CallbackStatus status(int number) {

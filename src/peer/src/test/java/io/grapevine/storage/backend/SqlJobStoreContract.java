@@ -101,9 +101,8 @@ abstract class SqlJobStoreContract extends JobStoreContract {
   void largePayloadIsReadInPartsAfterARestart() {
     Content payload = large(1);
     SqlJobStore first = reopened();
-    var admitted = Intakes.admit(first, withPayload(first.keep(job(1), payload)), null, null);
+    Intakes.admit(first, withPayload(first.keep(job(1), payload)), null, null).join();
     first.append(StoredJobs.success(1, payload).getFirst(), null).join();
-    admitted.join();
 
     List<JobEvent> history = reopened().unfinished().getFirst();
 
@@ -120,7 +119,9 @@ abstract class SqlJobStoreContract extends JobStoreContract {
     var award = (JobEvent.Awarded) StoredJobs.success(1, content("done")).getFirst();
     Intakes.admit(reopened(), submitted(1), null, award).join();
 
-    assertThat(reopened().unfinished().getFirst()).hasSize(2).endsWith(award);
+    assertThat(reopened().unfinished().getFirst())
+        .hasSize(2)
+        .isEqualTo(Intakes.claimOf(submitted(1), award).historyOf(submitted(1)));
   }
 
   @Test
