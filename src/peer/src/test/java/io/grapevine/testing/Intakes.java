@@ -1,6 +1,7 @@
 package io.grapevine.testing;
 
 import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
 
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
@@ -10,6 +11,7 @@ import io.grapevine.coordination.store.NewJob;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.job.selection.ChoiceReason;
 import io.grapevine.scheduler.Grant;
 import io.grapevine.scheduler.SchedulerEffect.Claim;
 import io.grapevine.scheduler.queue.Lanes;
@@ -47,7 +49,7 @@ public final class Intakes {
                     award.bids(),
                     award.held(),
                     Long.MAX_VALUE,
-                    award.reason()));
+                    requireNonNullElse(award.reason(), ChoiceReason.SOONEST)));
     return new Claim(
         Lanes.of(entry.spec()),
         entry.requester(),

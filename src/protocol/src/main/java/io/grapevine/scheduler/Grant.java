@@ -12,7 +12,7 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * The decision to send one job to the worker that {@link Matching} chose. Unlike an award, a grant
+ * The decision to send one job to the worker that {@code Matching} chose. Unlike an award, a grant
  * is not yet bound to a job, because the store may still have to pick the job.
  *
  * @param bids the workers that were considered, this one first

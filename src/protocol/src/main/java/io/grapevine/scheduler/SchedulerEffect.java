@@ -102,7 +102,7 @@ public sealed interface SchedulerEffect {
       return history;
     }
 
-    /** Whether {@link Matching} would have made the same choice for this job as for the sample. */
+    /** Whether {@code Matching} would have made the same choice for this job as for the sample. */
     private boolean suits(Grant grant, JobSpec job) {
       return job.payload().size() <= grant.maxPayloadSize()
           && (!grant.held() || RepeatRules.mayBeHeld(job.under(grant.origin().declared())))

@@ -52,7 +52,7 @@ class DispatcherTest {
 
   @Test
   void kindsWithoutWaitingJobsAreForgottenWhenThereAreMany() {
-    Dispatcher dispatcher = dispatcher(job);
+    var _ = dispatcher(job);
     WorkerRegistry waiting = market.registry(Kind.of(job));
     WorkerRegistry idle = market.registry(kind(0));
 
@@ -66,7 +66,7 @@ class DispatcherTest {
 
   @Test
   void kindsWithWaitingJobsAreAllKept() {
-    Dispatcher dispatcher = dispatcher(job);
+    var _ = dispatcher(job);
     List<WorkerRegistry> registries = new ArrayList<>();
     for (int number = 2; number < 2 * Market.MAX_KINDS; number++) {
       waits(number);

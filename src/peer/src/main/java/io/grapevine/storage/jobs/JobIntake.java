@@ -4,6 +4,7 @@ import static io.grapevine.storage.sql.StoreFailures.accessException;
 import static io.grapevine.storage.sql.StoreFailures.cause;
 
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.store.JobStore;
 import io.grapevine.coordination.store.KeyTakenException;
 import io.grapevine.coordination.store.NewJob;
 import io.grapevine.job.JobId;
@@ -11,6 +12,7 @@ import io.grapevine.scheduler.SchedulerEffect.Claim;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.Claimed;
 import io.grapevine.storage.maintenance.QueueCounts;
+import io.grapevine.storage.queue.Promotion;
 import io.grapevine.storage.queue.QueueParts;
 import io.grapevine.storage.rows.JobInserts;
 import io.grapevine.storage.rows.JobInserts.Row;

@@ -116,7 +116,9 @@ public final class StoreUpgrade {
 
   private void convertJobs() throws IOException {
     Sql next = sql.get("next_conversions").with("limit", JOBS_PER_COMMIT);
-    for (List<Row> rows; !(rows = database.list(next, this::row)).isEmpty(); ) {
+    for (List<Row> rows = database.list(next, this::row);
+        !rows.isEmpty();
+        rows = database.list(next, this::row)) {
       try (FileFolder.Scope scope = database.folder().open(DiskSpace::aboveReserve)) {
         List<Write> writes = new ArrayList<>();
         for (Row row : rows) {

@@ -24,6 +24,8 @@ sealed interface RetryDecision {
   record Wait(boolean isLastChance) implements RetryDecision {}
 
   /**
+   * Decides from the attempts so far.
+   *
    * @param deferredStarts the number of starts when the job was last deferred, so that one failed
    *     start does not cause two backoffs
    */

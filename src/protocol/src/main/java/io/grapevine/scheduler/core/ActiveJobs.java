@@ -87,7 +87,7 @@ public final class ActiveJobs {
   boolean draining;
 
   /**
-   * @param onChange requests a pass of the {@link Dispatcher}
+   * @param onChange requests a pass of the {@code Dispatcher}
    */
   ActiveJobs(
       SchedulerConfig config,

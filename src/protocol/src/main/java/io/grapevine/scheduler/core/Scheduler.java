@@ -55,7 +55,7 @@ import java.util.stream.Stream;
  * </pre>
  *
  * <p>If a slot is available and no other job competes for it, a new job is inserted within its
- * claim. No message is sent before the entries that it depends on are durable; {@link WriteAhead}
+ * claim. No message is sent before the entries that it depends on are durable; {@code WriteAhead}
  * enforces this.
  *
  * <p>The store is the source of truth, and the state in memory is a cache of it. A write has no

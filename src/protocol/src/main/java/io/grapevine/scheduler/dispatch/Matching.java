@@ -10,6 +10,7 @@ import io.grapevine.job.selection.Requirement;
 import io.grapevine.job.selection.SelectionPolicy;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.market.KnownWorker;
+import io.grapevine.scheduler.market.QuarantinePolicy;
 import io.grapevine.scheduler.market.WaitingJob;
 import io.grapevine.scheduler.market.WorkerRegistry;
 import java.time.Duration;
@@ -28,7 +29,7 @@ import java.util.function.ToDoubleFunction;
  *
  * <ol>
  *   <li>A worker is eligible if it accepts the job, and is held back neither by the {@link
- *       QuarantinePolicy} nor by the {@link Throttle}. A worker that has already tried this job is
+ *       QuarantinePolicy} nor by the {@code Throttle}. A worker that has already tried this job is
  *       a last resort. So is one that keeps failing, until a healthy worker has run such a job and
  *       shown whether the worker or the jobs are at fault.
  *   <li>The slot with the soonest expected result wins. Estimates within 25 % count as equal, and

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A worker can have a reserved slot ({@link #free}), or merely have spare capacity ({@link
  * #hasSpareCapacity}). For example, an idle worker with eight slots answers an offer for two jobs
  * with a bid of two. After both are awarded it has no free slot, but it has capacity for six more,
- * so {@link Matching} may wait for its next bid rather than use a slower worker. When a result
+ * so {@code Matching} may wait for its next bid rather than use a slower worker. When a result
  * arrives, the worker usually reserves that slot for our next job, and it is free again without an
  * offer.
  *
@@ -633,7 +633,7 @@ public final class KnownWorker {
   /**
    * Describes the worker for the history of a job that is being awarded.
    *
-   * @param isEligible whether {@link Matching} would let it have the job
+   * @param isEligible whether {@code Matching} would let it have the job
    */
   public ScoredBid scored(boolean isEligible, double usual, Instant now) {
     double seconds = expectedSeconds(usual, now) + usualTransferSeconds();

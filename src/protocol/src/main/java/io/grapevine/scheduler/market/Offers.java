@@ -7,6 +7,7 @@ import io.grapevine.job.Job;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.message.Sample;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.scheduler.SchedulerEvent;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;

@@ -6,7 +6,7 @@ import io.grapevine.scheduler.RepeatRules;
 import java.time.Instant;
 
 /**
- * A job or a lane that is waiting for a slot, as {@link Matching} sees it. The defaults describe a
+ * A job or a lane that is waiting for a slot, as {@code Matching} sees it. The defaults describe a
  * job without attempts.
  */
 public interface WaitingJob {
