@@ -4,14 +4,14 @@ import asyncio
 import threading
 from collections.abc import Callable
 from concurrent.futures import Future, ThreadPoolExecutor
-from typing import Any
+from typing import Any, cast
 
 OWN_THREADS = 2  # The main one, and the one that reports progress.
 
 
 class Leftovers:
     def __init__(self, loop: asyncio.AbstractEventLoop) -> None:
-        self._loop: Any = loop  # asyncio has no public list of its timers and descriptors.
+        self._loop = cast(Any, loop)  # asyncio has no public list of its timers and descriptors.
         self._executor = _CountingExecutor()
         loop.set_default_executor(self._executor)
         self._own_descriptors = len(self._loop._selector.get_map())
