@@ -79,6 +79,20 @@ def test_finalizer_of_an_earlier_job_writes_to_no_job(python: Workers) -> None:
     assert following.log() == ""
 
 
+def test_error_that_nobody_has_read_reaches_only_the_log_of_its_own_job(python: Workers) -> None:
+    ada, bob = python
+    failing = """
+async def fail(): raise KeyError(job.id)
+async def start(): sys.failed = asyncio.create_task(fail()); await asyncio.wait([sys.failed]); {}
+return start()
+"""
+    (own := ada.start(failing.format("del sys.failed"))).result(PATIENCE)
+    (earlier := ada.start(failing.format("pass"))).result(PATIENCE)
+    (following := bob.start("del sys.failed")).result(PATIENCE)
+    ada.program.expect(f"KeyError: '{earlier.id}'")
+    assert (own.id in own.log(), following.log()) == (True, "")
+
+
 @pytest.mark.parametrize(
     ("body", "is_kept"),
     [

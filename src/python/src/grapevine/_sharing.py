@@ -34,6 +34,21 @@ def _report_to_no_job(loop: asyncio.AbstractEventLoop, about: dict[str, Any]) ->
     contextvars.Context().run(loop.default_exception_handler, about)
 
 
+def report_to_own_job(loop: asyncio.AbstractEventLoop, about: dict[str, Any]) -> None:
+    """An error that nobody has read is reported when its future is dropped, which a later job may do."""
+    future = about.get("future")
+    if future is None or (
+        isinstance(future, asyncio.Task) and future.get_context().get(job._own) in job._calls
+    ):
+        return loop.default_exception_handler(about)
+    is_collecting = threading.get_ident() in _collecting
+    _note_collection("start", None)
+    try:
+        loop.default_exception_handler(about)
+    finally:
+        _note_collection("start" if is_collecting else "stop", None)
+
+
 class _JobOutput(io.FileIO):
     """Sends what a job in a shared process writes to that job's log. All else goes to the descriptor."""
 
@@ -74,7 +89,8 @@ class SharedSlot:
     def serve(self, first: Call) -> None:
         """Runs jobs until the worker stops this slot."""
         job._is_shared = True
-        self._loop.set_exception_handler(self._loop.get_exception_handler() or _report_to_no_job)
+        if self._loop.get_exception_handler() in (None, report_to_own_job):
+            self._loop.set_exception_handler(_report_to_no_job)
         self._loop.set_default_executor(ThreadPoolExecutor(MAX_THREADS))
         self._start(first)
         (reader := threading.Thread(target=self._read, daemon=True)).start()

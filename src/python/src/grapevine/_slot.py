@@ -29,7 +29,7 @@ from grapevine._loading import load, with_own_connections
 from grapevine._messages import Call, Connection, Failure, Message, Program
 from grapevine._options import as_members
 from grapevine._running import SLOT_PID, failure_of, hooks, job, run, trace_of
-from grapevine._sharing import SharedSlot, route_output
+from grapevine._sharing import SharedSlot, report_to_own_job, route_output
 from grapevine._tasks import Task, declared
 from grapevine._transport import complete
 from grapevine._values import add_suffixes, read_job, write_outcome
@@ -48,6 +48,7 @@ class Slot:
         self.has_ended = threading.Event()
         # All jobs share one loop, so that async clients can be reused across jobs.
         self.loop = asyncio.new_event_loop()
+        self.loop.set_exception_handler(report_to_own_job)
         self.leftovers = Leftovers(self.loop)
 
     def load(self, program: Program) -> None:
