@@ -39,7 +39,6 @@ let settings: Load;
 let workingDirectory: string;
 let state: 'loading' | 'serving' | 'stopping' | 'exiting' = 'loading';
 let jobsStarted = 0;
-/** The number of the slot's own handles, which keep Node.js from exiting. */
 let ownResources: number;
 const arriving: SlotAttempt[] = [];
 
@@ -100,11 +99,16 @@ function start(task: Definition, attempts: SlotAttempt[]): void {
 function answer(call: Call, outcomes: (Value | Failure)[]): void {
   if (!running.delete(call)) return;
   call.progress.flush();
-  if (running.size === 0 && process.getActiveResourcesInfo().filter(it => it !== 'Immediate').length > ownResources) connection.send([{ is: 'lingering' }]);
+  if (running.size === 0 && hasLeftoverWork()) connection.send([{ is: 'lingering' }]);
   connection.send(...call.attempts.map((it, index) => writeOutcome(it, outcomes[index], settings.maxBody)));
   if (state === 'stopping') stop();
   // The task may have changed into its job's folder, which is about to be deleted.
   else if (running.size === 0 && existsSync(workingDirectory)) process.chdir(workingDirectory);
+}
+
+/** Whether anything besides the slot's own handles would keep Node.js from exiting. */
+function hasLeftoverWork(): boolean {
+  return process.getActiveResourcesInfo().filter(it => it !== 'Immediate').length > ownResources;
 }
 
 function abort(call: Call): void {

@@ -82,8 +82,10 @@ final class SlotPool {
     boolean isExclusive;
     boolean isBeingReplaced;
 
-    /** The first waiting job's wait for the next slot. That job would starve if it left. */
-    volatile CompletableFuture<Boolean> wait = CompletableFuture.completedFuture(true);
+    /**
+     * Pending while the slot is replaced for the first waiting job, which would starve if it left.
+     */
+    volatile CompletableFuture<Boolean> replacement = CompletableFuture.completedFuture(true);
 
     Place(Seat seat, Slot slot) {
       this.seat = seat;
@@ -141,7 +143,7 @@ final class SlotPool {
     if (!waiting.isEmpty()) {
       int spare =
           places.stream()
-              .filter(it -> it.slot.isUsable() || !it.wait.isDone())
+              .filter(it -> it.slot.isUsable() || !it.replacement.isDone())
               .mapToInt(it -> rules.jobs() - it.jobs)
               .sum();
       while (waiting.size() > Math.max(0, spare)) {
@@ -174,7 +176,7 @@ final class SlotPool {
             .findFirst()
             .orElse(null);
     if (place == null) {
-      if (!free.isEmpty() && places.stream().allMatch(it -> it.wait.isDone())) {
+      if (!free.isEmpty() && places.stream().allMatch(it -> it.replacement.isDone())) {
         replaceFor(first, free.getFirst());
       }
       return false;
@@ -202,11 +204,11 @@ final class SlotPool {
 
   private void replaceFor(SlotJob job, Place place) {
     job.log("Waiting for a new slot, because another submitter's job has left work behind.\n");
-    place.wait = new CompletableFuture<>();
+    place.replacement = new CompletableFuture<>();
     retire(place.slot);
     var _ =
         place
-            .wait
+            .replacement
             .orTimeout(MAX_WAIT.toMillis(), TimeUnit.MILLISECONDS)
             .whenCompleteAsync((_, _) -> dispatch());
   }
@@ -337,7 +339,7 @@ final class SlotPool {
   synchronized void close() {
     isClosed = true;
     places.forEach(it -> retire(it.slot));
-    places.forEach(it -> it.wait.complete(false));
+    places.forEach(it -> it.replacement.complete(false));
     dispatch();
   }
 
@@ -348,7 +350,7 @@ final class SlotPool {
     obstacle = rules.importing();
     var _ = slot.ended.thenRun(() -> replace(place, slot));
     var _ = slot.spoiled.thenRun(() -> renew(place, slot));
-    place.wait.complete(true);
+    place.replacement.complete(true);
   }
 
   private synchronized void replace(Place place, Slot old) {
@@ -369,7 +371,7 @@ final class SlotPool {
         succeed(place, old, starter.start(place.seat));
       } catch (IOException failed) {
         obstacle = String.valueOf(failed.getMessage()).replaceFirst("\\.$", "");
-        place.wait.complete(false);
+        place.replacement.complete(false);
         if (!pause(place, old, failed, next.delay())) {
           return;
         }

@@ -32,8 +32,8 @@ import java.util.concurrent.TimeoutException;
 
 /**
  * Stores the jobs that {@link Admission} has accepted, and answers their clients. A single job that
- * is due is first shown to the scheduler. If a slot is idle, the job is inserted within a claim,
- * which saves it a commit. Thread-safe, and its methods wait for the store.
+ * is due goes to the scheduler first. If a slot is idle, the job is inserted within a claim, which
+ * saves it a commit. Thread-safe, and its methods wait for the store.
  */
 final class Submitter {
   /** How long a client waits for its job to be written. The write continues after the timeout. */

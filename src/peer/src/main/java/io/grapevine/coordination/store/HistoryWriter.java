@@ -56,7 +56,8 @@ public final class HistoryWriter {
   }
 
   private void answer(JobId job, List<Long> writes, CompletableFuture<Void> written) {
-    Consumer<SchedulerEvent> receiver = receiver(written);
+    // The caller is on the loop thread, so the answer to a complete write needs no posting.
+    Consumer<SchedulerEvent> receiver = written.isDone() ? scheduler : this::post;
     var _ =
         written.whenComplete(
             (_, failure) ->
@@ -67,34 +68,22 @@ public final class HistoryWriter {
     if (failure == null) {
       return new SchedulerEvent.Stored(job, write);
     }
-    return isRefusal(failure)
+    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    return cause instanceof JobStore.AwardRefusedException
         ? new SchedulerEvent.AwardRefused(job, write)
         : new SchedulerEvent.StoreFailed(job, write);
-  }
-
-  private static boolean isRefusal(Throwable failure) {
-    return (failure instanceof CompletionException ? failure.getCause() : failure)
-        instanceof JobStore.AwardRefusedException;
   }
 
   /**
    * Turns an exception into a failed future. The scheduler must get a response to every write, or
    * the job would wait forever.
    */
-  private static <T> CompletableFuture<T> attempt(Supplier<CompletableFuture<T>> writing) {
+  private static CompletableFuture<Void> attempt(Supplier<CompletableFuture<Void>> writing) {
     try {
       return writing.get();
     } catch (RuntimeException | VirtualMachineError refused) {
       return CompletableFuture.failedFuture(refused);
     }
-  }
-
-  /**
-   * Chooses how to deliver the answer: directly if the write is already complete, since the caller
-   * is on the loop thread, and otherwise by posting it to the loop.
-   */
-  private Consumer<SchedulerEvent> receiver(CompletableFuture<?> written) {
-    return written.isDone() ? scheduler : this::post;
   }
 
   private void post(SchedulerEvent answer) {

@@ -82,17 +82,9 @@ public final class JobWriter {
 
   private void write(UnfinishedJob job) {
     JobWrite written = new JobWrite(job);
-    Write write =
-        batch -> {
-          written.prepare(batch, job.change());
-          Change change = written.change();
-          update(batch, change);
-          SqlJobFiles files = updates.tables().files();
-          files.use(batch, change.job().spec(), SqlJobFiles.Role.RESULT, change.result());
-        };
     var _ =
         writer
-            .submit(write, job.pendingBytes())
+            .submit(written, job.pendingBytes())
             .whenComplete((_, failure) -> ended(written, failure));
   }
 
@@ -108,7 +100,7 @@ public final class JobWriter {
    * One write of a claimed job. The writer may run it more than once, and only the last run takes
    * effect.
    */
-  private final class JobWrite {
+  private final class JobWrite implements Write {
     private final UnfinishedJob job;
     private @Nullable Change change;
     private boolean isAwardRefused;
@@ -121,7 +113,9 @@ public final class JobWriter {
      * Checks that this requester may write, and omits an award that the queue's pause or rate limit
      * forbids.
      */
-    void prepare(WriteBatch batch, Change wanted) throws SQLException {
+    @Override
+    public void addTo(WriteBatch batch) throws SQLException {
+      Change wanted = job.change();
       if (job.isBroken()) {
         throw new StoreAccessException(
             "an earlier entry of job " + job.job().id() + " could not be stored");
@@ -130,6 +124,11 @@ public final class JobWriter {
       isAwardRefused =
           wanted.starts() > 0 && !queue.queues().tryStart(batch, wanted.job().spec().type());
       change = isAwardRefused ? job.changeBeforeAward() : wanted;
+      update(batch, change);
+      updates
+          .tables()
+          .files()
+          .use(batch, change.job().spec(), SqlJobFiles.Role.RESULT, change.result());
     }
 
     Change change() {

@@ -88,7 +88,7 @@ public final class UnfinishedJob {
     return new UnfinishedJob(history, text, fold(history));
   }
 
-  /** Creates an instance for a new job, which its first write will insert. */
+  /** Creates an instance for a new job, which the intake is about to insert. */
   public static UnfinishedJob submitted(JobEvent.Submitted event) {
     return new UnfinishedJob(List.of(), "", Job.submitted(event));
   }
