@@ -68,6 +68,9 @@ final class SimulatedStore {
   /** Claimed jobs of which their owner has not heard yet. */
   private final Map<JobId, Recovered> undelivered = new LinkedHashMap<>();
 
+  /** New jobs whose claim is not committed yet, so that no client can know of them. */
+  private final Map<JobId, SimulatedPeer> admitting = new LinkedHashMap<>();
+
   /** The answers to committed claims, in their order. */
   private final List<Runnable> claimAnswers = new ArrayList<>();
 
@@ -178,6 +181,7 @@ final class SimulatedStore {
 
   /** A requester dies: some of what it was writing is kept all the same. */
   void crash(SimulatedPeer writer) {
+    admitting.values().removeIf(it -> it == writer);
     List<Write> pending = unwritten.stream().filter(write -> write.writer() == writer).toList();
     unwritten.removeAll(pending);
     int survivors = world.random().nextInt(pending.size() + 1);
@@ -418,7 +422,7 @@ final class SimulatedStore {
   }
 
   boolean isUndelivered(JobId job) {
-    return undelivered.containsKey(job);
+    return admitting.containsKey(job) || undelivered.containsKey(job);
   }
 
   /** Commits a claim and answers it a little later. Its requester may fail at any point. */
@@ -428,9 +432,13 @@ final class SimulatedStore {
 
   /** Like {@link #claim}, with the faults of a claim and those of a submission. */
   void admit(SimulatedPeer requester, JobEvent.Submitted entry, SchedulerEffect.Claim claim) {
+    admitting.put(entry.job(), requester);
     claim(
         requester,
-        () -> commitClaim(requester, claim, entry),
+        () -> {
+          admitting.remove(entry.job());
+          return commitClaim(requester, claim, entry);
+        },
         answer -> new SchedulerEvent.Admitted(claim, answer));
   }
 
