@@ -50,7 +50,7 @@ public class DoctorConfiguration {
       NetworkProperties network,
       PeerProperties own,
       HttpProperties http,
-      BoundedHttpClient client,
+      Optional<BoundedHttpClient> client,
       Optional<DashboardMode> dashboard) {
     Path data = identity.keyFile().toAbsolutePath().resolveSibling("");
     PeerCoordination service = peer.coordination();
@@ -74,7 +74,8 @@ public class DoctorConfiguration {
                     InstantSource.system(),
                     dashboard.isEmpty())
                 : new BootstrapCheck(peer.host(), network.bootstrap()),
-            new EndpointCheck(client, servers),
+            // An application with a dashboard serves no HTTP endpoints, and has no client for them.
+            client.<Finding.Check>map(it -> new EndpointCheck(it, servers)).orElse(List::of),
             new QuarantineCheck(service, service.names()),
             () ->
                 peer.store().files().outage().stream()
