@@ -21,7 +21,7 @@ WHERE job = :job AND payload_type IS NOT NULL
 -- name: resize_job
 UPDATE ${schema}.jobs SET inline_size = :inline_size,
   content_size = CASE WHEN outcome IS NULL THEN :size ELSE content_size - coalesce(payload_size, 0) + :row_size END,
-  payload_size = CASE WHEN outcome IS NOT NULL THEN :row_size END
+  payload_size = CASE WHEN outcome IS NOT NULL THEN CAST(:row_size AS BIGINT) END
 WHERE id = :job
 
 -- name: replace_state
