@@ -12,7 +12,7 @@ public record Backoff(Duration delay, Duration maxDelay) {
     return new Backoff(after(1), maxDelay);
   }
 
-  /** Returns the delay after so many doublings. */
+  /** Returns the delay doubled the given number of times, capped at {@code maxDelay}. */
   public Duration after(int doublings) {
     Duration doubled = delay;
     for (int done = 0; done < doublings && doubled.compareTo(maxDelay) < 0; done++) {
